@@ -40,7 +40,6 @@ import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.probe.OneWayCutDetector;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
-import dev.holdfast.swarm.repair.DownNodeReconnector;
 import dev.holdfast.swarm.repair.StaleVxlanCleaner;
 import dev.holdfast.swarm.repair.StalledConnectionResetter;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -179,7 +178,7 @@ final class SwarmSupervisor implements AutoCloseable {
             runningConfig = wanted;
             mastership.setListener(since -> since.ifPresentOrElse(newHealer::masterSince, newHealer::notMaster));
             newHealer.start();
-            newHealer.startNetworkRepairs(new KernelConnections(), new KernelConnections(), new KernelLinks());
+            newHealer.startNetworkRepairs(new KernelConnections(), new KernelLinks());
             newOnceKeeper.start();
         }
     }
@@ -298,27 +297,7 @@ final class SwarmSupervisor implements AutoCloseable {
                         command + ": " + outcome.explain());
     }
 
-    private static final class KernelConnections
-            implements StalledConnectionResetter.Connections, DownNodeReconnector.Connections {
-        @Override
-        public boolean existFrom(InetAddress host, int port) {
-            try {
-                return TcpConnections.existFrom(host, port);
-            } catch (SystemCallException e) {
-                LOG.debug("Swarm: {}", e.getMessage());
-                return false;
-            }
-        }
-
-        @Override
-        public ApiReply<String> resetFrom(InetAddress host, int port) {
-            try {
-                return new ApiReply.Ok<>("connections reset: " + TcpConnections.resetFrom(host, port));
-            } catch (SystemCallException e) {
-                return new ApiReply.Failed<>(
-                        ConnectionFault.NO_ANSWER, e.getMessage() + "; restart Docker on that node");
-            }
-        }
+    private static final class KernelConnections implements StalledConnectionResetter.Connections {
 
         @Override
         public boolean isStalled(Endpoint manager) {

@@ -79,7 +79,6 @@ class DocumentationTest {
             swarm.heal.backoff | swarm.heal.backoff
             swarm.managers | swarm.managers
             swarm.services | swarm.services
-            swarm.unlock-key | swarm.unlock-key
             vrrp.scripts.NAME         | vrrp.scripts.x
             vrrp.checks.NAME          | vrrp.checks.x.http = "http://localhost/", holdfast.vrrp.checks.x
             vrrp.files.NAME           | vrrp.files.x

@@ -9,8 +9,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -232,62 +230,6 @@ class CuresTest {
         });
     }
 
-    @Test
-    @Tag("soak")
-    void aNodeThatIsListedAsDownAlthoughItIsConnectedGetsTasksAgain(Lab lab) throws Exception {
-        SwarmTrial.run(
-                "a node registers just when its heartbeat expires",
-                lab,
-                Setup.of(2).withWorkers(1).withClient(),
-                trial -> {
-                    Dockerd leader = trial.manager(1);
-                    Dockerd worker = trial.cluster().workers().getFirst();
-                    trial.managers().forEach(engine -> trial.agent(engine).terminate());
-                    Await.until("the leader to list a connected node as down", Duration.ofMinutes(25), () -> {
-                        registerAtExpiry(trial, worker);
-                        return isDown(leader, worker);
-                    });
-                    Await.holdsFor(
-                            "the node stays down without an agent", SwarmTrial.SOON, () -> isDown(leader, worker));
-                    Instant start = Instant.now();
-                    trial.managers().forEach(engine -> trial.agent(engine).restart());
-                    Await.until("the node to be ready", SwarmTrial.RAFT, () -> !isDown(leader, worker));
-                    Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
-                    trial.took("reconnect", start);
-                    assertThat(trial.managers())
-                            .anyMatch(engine -> trial.agent(engine).log().contains("[down-but-connected]"));
-                });
-    }
-
-    /** The leader waits for raft while it registers a node. Pausing the other manager widens that moment, so that some tries hit it. */
-    private static void registerAtExpiry(SwarmTrial trial, Dockerd worker) {
-        Instant since = Instant.now();
-        Pattern heartbeat = Pattern.compile("time=\"([^\"]+)\".*next heartbeat period: ([\\d.]+)s");
-        MatchResult last = Await.value(
-                "a heartbeat",
-                SwarmTrial.RAFT,
-                () -> worker.process().lines().reversed().stream()
-                        .takeWhile(line -> line.at().isAfter(since))
-                        .flatMap(line -> heartbeat.matcher(line.text()).results())
-                        .findFirst()
-                        .orElse(null));
-        Instant expiry = Instant.parse(last.group(1)).plusMillis(Math.round(3_000 * Double.parseDouble(last.group(2))));
-        // A restarted engine has no session, so it registers.
-        worker.kill();
-        worker.host()
-                .exec(
-                        "nft",
-                        "add table inet late { chain out { type filter hook output priority 0; tcp dport 2377 drop; }; }");
-        worker.relaunch(trial.lab());
-        SwarmTrial.pass(Duration.between(Instant.now(), expiry.minusMillis(1_800)));
-        trial.manager(2).pause();
-        worker.host().exec("nft", "delete table inet late");
-        SwarmTrial.pass(Duration.between(Instant.now(), expiry.plusMillis(400)));
-        trial.manager(2).resume();
-        // Time enough to register again, if the moment was missed.
-        SwarmTrial.pass(SwarmTrial.SOON);
-    }
-
     private static boolean isDown(Dockerd leader, Dockerd engine) {
         return Swarm.nodes(leader).stream()
                 .anyMatch(node -> node.address().equals(engine.host().address())
@@ -499,41 +441,6 @@ class CuresTest {
                         .filter(id -> !id.equals(old))
                         .findFirst()
                         .orElse(null));
-    }
-
-    @Test
-    @Tag("soak")
-    void aHostThatJoinedAgainGetsTasksBackAndNoServiceStops(Lab lab) throws Exception {
-        SwarmTrial.run(
-                "a host comes back empty under a new id",
-                lab,
-                Setup.of(1).withWorkers(1).withClient(),
-                trial -> {
-                    Dockerd manager = trial.manager(1);
-                    Dockerd worker = trial.cluster().workers().getFirst();
-                    String oldId = worker.get("/info").at("/Swarm/NodeID").asText();
-                    worker.docker("swarm", "leave");
-                    manager.docker("node", "rm", "--force", oldId);
-                    Swarm.createWebService(manager, "gentle", List.of("--update-order", "start-first"));
-                    Swarm.createWebService(manager, "abrupt", List.of());
-                    Await.until(
-                            "all tasks on the manager",
-                            SwarmTrial.RAFT,
-                            () -> containers(manager, "api").size() == 2
-                                    && !containers(manager, "gentle").isEmpty()
-                                    && !containers(manager, "abrupt").isEmpty());
-                    List<String> abrupt = containers(manager, "abrupt");
-                    trial.configure(manager, "services.rebalance = true");
-
-                    Swarm.join(manager, worker, "worker");
-
-                    Await.until(
-                            "tasks on the returned host",
-                            Duration.ofMinutes(10),
-                            () -> !containers(worker, "api").isEmpty()
-                                    && !containers(worker, "gentle").isEmpty());
-                    assertThat(containers(manager, "abrupt")).isEqualTo(abrupt);
-                });
     }
 
     /** Returns when the agent has had the engine restarted. */

@@ -6,10 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
 import java.io.IOException;
 import java.net.Inet4Address;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
@@ -63,33 +61,6 @@ class TcpConnectionsTest {
             assertThatThrownBy(() -> stalled.write(ByteBuffer.allocate(1))).isInstanceOf(IOException.class);
             assertThat(idle.write(ByteBuffer.allocate(1))).isOne();
             assertThat(other.write(ByteBuffer.allocate(1))).isOne();
-        }
-    }
-
-    @ParameterizedTest(name = "IPv6: {0}")
-    @ValueSource(booleans = {false, true})
-    void onlyTheConnectionsOfThatHostToThatPortAreReset(boolean ipv6, Lab lab) throws Exception {
-        Host a = lab.host("a");
-        Host b = lab.host("b");
-        Host c = lab.host("c");
-        lab.hosts().forEach(Router::giveIpv6);
-        InetAddress from = InetAddress.ofLiteral(ipv6 ? Router.ipv6(b) : b.address());
-        InetSocketAddress raft = new InetSocketAddress(ipv6 ? Router.ipv6(a) : a.address(), 2377);
-        try (ServerSocket server = a.call(() -> new ServerSocket(2377));
-                ServerSocket web = a.call(() -> new ServerSocket(80));
-                SocketChannel _ = c.call(() -> connect(raft));
-                Socket ofOtherHost = server.accept();
-                SocketChannel _ = b.call(() -> connect(new InetSocketAddress(raft.getAddress(), 80)));
-                Socket toOtherPort = web.accept()) {
-            assertThat(a.call(() -> TcpConnections.existFrom(from, 2377))).isFalse();
-            try (SocketChannel session = b.call(() -> connect(raft));
-                    Socket _ = server.accept()) {
-                assertThat(a.call(() -> TcpConnections.existFrom(from, 2377))).isTrue();
-                assertThat(a.call(() -> TcpConnections.resetFrom(from, 2377))).isOne();
-                assertThatThrownBy(() -> session.read(ByteBuffer.allocate(1))).isInstanceOf(IOException.class);
-            }
-            ofOtherHost.getOutputStream().write(1);
-            toOtherPort.getOutputStream().write(1);
         }
     }
 

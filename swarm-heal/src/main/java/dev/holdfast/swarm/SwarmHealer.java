@@ -21,7 +21,6 @@ import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseStore;
-import dev.holdfast.swarm.repair.DownNodeReconnector;
 import dev.holdfast.swarm.repair.StaleVxlanCleaner;
 import dev.holdfast.swarm.repair.StalledConnectionResetter;
 import dev.holdfast.swarm.services.StaleLoadBalancers;
@@ -160,14 +159,10 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     /** Starts a thread that resets stalled connections and deletes stale VXLAN links. It ends with the healer. Call once. */
-    public void startNetworkRepairs(
-            StalledConnectionResetter.Connections connections,
-            DownNodeReconnector.Connections incoming,
-            StaleVxlanCleaner.Links links) {
+    public void startNetworkRepairs(StalledConnectionResetter.Connections connections, StaleVxlanCleaner.Links links) {
         Supplier<HealMode> policy = () -> closed ? HealMode.OBSERVE : settings.mode();
         var reconnector = new StalledConnectionResetter(
                 connections, dependencies.managers(), dependencies.statuses(), journal, clock, policy);
-        var downNodes = new DownNodeReconnector(incoming, dependencies.managers(), journal, policy);
         var cleaner = new StaleVxlanCleaner(links, journal, clock, policy);
         Thread.ofPlatform().daemon().name("network-repairs").start(() -> {
             while (!closed) {
@@ -176,10 +171,6 @@ public final class SwarmHealer implements AutoCloseable {
                 }
                 HealRecorder.runSafely(
                         () -> reconnector.run(status.managers(), status.state() == SwarmState.HAS_LEADER));
-                Poll poll = engine.latest();
-                if (poll != null) {
-                    HealRecorder.runSafely(() -> downNodes.run(poll.snapshot()));
-                }
                 LockSupport.parkNanos(StalledConnectionResetter.EVERY.toNanos());
             }
         });
@@ -248,14 +239,9 @@ public final class SwarmHealer implements AutoCloseable {
 
     private void maintain() {
         SwarmSnapshot snapshot = engine.snapshot();
-        Poll poll = engine.latest();
-        if (snapshot != null && poll != null) {
+        if (snapshot != null) {
             HealRecorder.runSafely(() -> maintenance.maintain(new Maintenance.Round(
-                    snapshot,
-                    term != null,
-                    clock.nanos(),
-                    poll.everInSwarm(),
-                    () -> settings.mode() == HealMode.OBSERVE)));
+                    snapshot, term != null, clock.nanos(), () -> settings.mode() == HealMode.OBSERVE)));
         }
     }
 

@@ -175,7 +175,7 @@ public final class HoconLoader {
         vrrp.finish();
 
         HoconSection healSection = swarmSection.section("heal");
-        SwarmReader swarmReader = new SwarmReader(report, secretFiles, environment);
+        SwarmReader swarmReader = new SwarmReader(report, environment);
         ManagersConfig managers = swarmReader.managers(swarmSection, healSection);
         SwarmConfig swarm = swarmReader.swarm(swarmSection, healSection, swarmWatched, reader.virtualAddresses());
         PeersConfig peers =

@@ -4,7 +4,6 @@ import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.text.Durations;
 import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.config.HealConfig;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.config.SwarmConfig;
@@ -22,25 +21,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
-/** Reads {@code swarm}: the Docker engine, healing, managers, services, bootstrap and the unlock key. */
+/** Reads {@code swarm}: the Docker engine, healing and the managers. */
 final class SwarmReader {
     private static final String TARGET = "1, 3, 5 or 7";
-    private static final String KEY_FORM = "what docker swarm unlock-key -q prints: SWMKEY-1-...";
-    private static final Pattern KEY = Pattern.compile("SWMKEY-1-[A-Za-z0-9+/=]{20,200}");
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration HOUR = Duration.ofHours(1);
 
     private final ConfigReport report;
-    private final SecretFileReader secretFiles;
     private final Map<String, String> environment;
 
-    SwarmReader(ConfigReport report, SecretFileReader secretFiles, Map<String, String> environment) {
+    SwarmReader(ConfigReport report, Map<String, String> environment) {
         this.report = report;
-        this.secretFiles = secretFiles;
         this.environment = environment;
     }
 
@@ -57,26 +50,7 @@ final class SwarmReader {
         Duration deadAfter = managers.duration("dead-after", ManagersConfig.MIN_DEAD_AFTER, DAY, defaults.deadAfter());
         managers.finish();
         RejoinMode rejoin = heal.choice("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
-        boolean bootstrap = swarm.bool("bootstrap", defaults.bootstrap());
-        HoconSection services = swarm.section("services");
-        boolean rebalance = services.bool("rebalance", defaults.rebalance());
-        services.finish();
-        return new ManagersConfig(target, mode, deadAfter, rejoin, unlockKey(swarm), bootstrap, rebalance);
-    }
-
-    private @Nullable Secret unlockKey(HoconSection swarm) {
-        HoconSection section = swarm.secretSection("unlock-key");
-        SecretFileReader.Location at =
-                swarm.has("unlock-key") ? secretFiles.locate(section).orElse(null) : null;
-        if (at == null) {
-            return null;
-        }
-        Optional<String> text = secretFiles.text(at, Optional.empty());
-        if (text.isPresent() && !KEY.matcher(text.get()).matches()) {
-            report.fault(FaultReason.MALFORMED, at.key(), "", KEY_FORM);
-            return null;
-        }
-        return text.map(Secret::new).orElse(null);
+        return new ManagersConfig(target, mode, deadAfter, rejoin);
     }
 
     /** Reads what {@link #managers} left, and finishes both sections. */

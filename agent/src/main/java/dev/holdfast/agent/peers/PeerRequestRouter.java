@@ -43,11 +43,8 @@ public record PeerRequestRouter(
                     PeerRequest.Services _,
                     PeerRequest.CheckServices _,
                     PeerRequest.Heal _ -> healing.answer(from, request);
-            case PeerRequest.Standing _,
-                    PeerRequest.Word _,
-                    PeerRequest.Tokens _,
-                    PeerRequest.Inventory _,
-                    PeerRequest.Bootstrap _ -> keepers.answer(from, request);
+            case PeerRequest.Standing _, PeerRequest.Word _, PeerRequest.Tokens _, PeerRequest.Inventory _ ->
+                keepers.answer(from, request);
             // PeerMessenger answers these itself.
             case PeerRequest.Leaving _, PeerRequest.HandedOver _ ->
                 new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());

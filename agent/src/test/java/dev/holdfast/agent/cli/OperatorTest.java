@@ -47,7 +47,6 @@ class OperatorTest {
             {"result": "failure", "detail": "the engine answered 500", "reason": "quorum-lost", "explanation": ""}""";
     private static final String MANAGERS = """
             {"mode": "on", "wanted": 3, "repairs": {}, "tasks": [
-              {"task": "unlock", "plan": "nothing-to-do", "reason": "as-it-should-be", "explanation": "as it should be"},
               {"task": "rejoin", "plan": "wait", "reason": "grace", "explanation": "two minutes",
                "waitingUntil": "2020-01-01T00:02:00Z"}]}""";
     private static final String SWARM = """

@@ -64,8 +64,7 @@ class PeerCodecTest {
                 new PeerRequest.Tokens("cluster", ""),
                 new PeerRequest.Inventory(),
                 new PeerRequest.Services(),
-                new PeerRequest.CheckServices(),
-                new PeerRequest.Bootstrap("nonce", List.of("a", "b"), true));
+                new PeerRequest.CheckServices());
     }
 
     static Stream<PeerReply> replies() {
@@ -78,7 +77,6 @@ class PeerCodecTest {
                 new PeerReply.Standing("cluster", new NodeStatus(NodeStatus.Kind.LIMBO, false)),
                 new PeerReply.Tokens(new Secret("S"), true, List.of(new Endpoint("10.0.0.1", 2377))),
                 new PeerReply.Inventory("cluster", new SwarmObjects(List.of())),
-                new PeerReply.Yielded("nonce"),
                 new PeerReply.Services(new ServiceList(
                         List.of(new SwarmService("s", "web", 1, Map.of(), List.of(), 7, false, false, false)),
                         List.of(new SwarmTask(

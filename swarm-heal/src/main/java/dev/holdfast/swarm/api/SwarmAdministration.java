@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The calls that change the members of a Swarm and their roles. Implementations may block for as long as the engine
- * does, about half a minute, but never for ever. Do not trust an answer: read the state afterwards. A failure never contains a token or key.
+ * does, about half a minute, but never for ever. Do not trust an answer: read the state afterwards. A failure never contains a token.
  */
 public interface SwarmAdministration extends AutoCloseable {
 
@@ -26,19 +26,8 @@ public interface SwarmAdministration extends AutoCloseable {
     /** Leaves the Swarm with {@code --force}: the engine deletes its Swarm state, and its tasks stop. */
     ApiReply<String> leave();
 
-    /**
-     * Creates a Swarm with only this node.
-     *
-     * @param advertise a local address that is not a VIP
-     * @param port the raft port, 1 to 65535
-     */
-    ApiReply<String> init(InetAddress advertise, int port);
-
     /** Joins a Swarm. This node must not be in one. */
     ApiReply<String> join(JoinRequest request);
-
-    /** Unlocks a locked Swarm; an engine that is not locked refuses. */
-    ApiReply<String> unlock(Secret key);
 
     /** Reads the join tokens; only a manager with a leader answers. */
     ApiReply<JoinTokens> tokens();
@@ -62,12 +51,6 @@ public interface SwarmAdministration extends AutoCloseable {
 
     /** Every service and where it runs; only a manager with a leader answers. */
     ApiReply<Placements> placements();
-
-    /** Reschedules the tasks of a service, as {@code docker service update --force} does, following its update settings. */
-    ApiReply<String> reschedule(String serviceId);
-
-    /** Why moving the tasks of a service could do harm; empty if there is no known risk. */
-    ApiReply<String> moveRisk(String serviceId);
 
     /** Removes a node's entry. The engine refuses for a node that is not down, and for a manager. */
     ApiReply<String> removeNode(String nodeId);

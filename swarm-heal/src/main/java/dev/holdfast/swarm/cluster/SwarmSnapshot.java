@@ -42,14 +42,6 @@ public record SwarmSnapshot(
         nodes = List.copyOf(nodes);
     }
 
-    /**
-     * {@return whether the engine is in no Swarm and reports no error} A locked-out engine can report "inactive" with
-     * an error while its data is still on disk.
-     */
-    public boolean isCleanlyInactive() {
-        return state == SwarmState.INACTIVE && nodeId.isEmpty() && detail.equals(IN_NO_SWARM);
-    }
-
     /** {@return this node as the leader knows it; empty without a leader, and if the leader has no such node} */
     public Optional<SwarmNode> self() {
         return node(nodeId);

@@ -12,7 +12,6 @@ import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.cluster.SwarmObjects;
 import dev.holdfast.swarm.host.StateFolder;
-import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Comparator;
@@ -96,19 +95,6 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> init(InetAddress advertise, int port) {
-        ObjectNode body = NodeAddresses.DEFAULTS.request(advertise, port).put("ForceNewCluster", false);
-        body.putObject("Spec");
-        return api.post("/swarm/init", body, node -> "node " + node.asText());
-    }
-
-    @Override
-    public ApiReply<String> unlock(Secret key) {
-        ObjectNode body = DockerApi.JSON.createObjectNode().put("UnlockKey", key.reveal());
-        return redact(key, api.command("POST", "/swarm/unlock", body));
-    }
-
-    @Override
     public ApiReply<JoinTokens> tokens() {
         return api.get("/swarm", swarm -> {
             JsonNode tokens = swarm.path("JoinTokens");
@@ -178,16 +164,6 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                     own.set("Labels", spec.path("Labels").isObject() ? spec.path("Labels") : own.objectNode());
                     own.put("Availability", text(spec, "Availability"));
                 }));
-    }
-
-    @Override
-    public ApiReply<String> moveRisk(String serviceId) {
-        return RestartRisk.ofMove(api, serviceId);
-    }
-
-    @Override
-    public ApiReply<String> reschedule(String serviceId) {
-        return api.replaceTasks(serviceId);
     }
 
     @Override

@@ -155,11 +155,6 @@ final class RestartRisk {
         return withImage(api, serviceId, RestartRisk::riskOfMounts);
     }
 
-    /** A move is never urgent, so it must not interrupt the service either. */
-    static ApiReply<String> ofMove(DockerApi api, String serviceId) {
-        return withImage(api, serviceId, RestartRisk::riskOfMove);
-    }
-
     private static ApiReply<String> withImage(DockerApi api, String serviceId, Function<JsonNode, String> ofSpec) {
         return api.get("/services/" + serviceId, service -> service.path("Spec"))
                 .then(spec -> {
@@ -222,24 +217,5 @@ final class RestartRisk {
                         && text(mount, "Type").equals("bind")))
                 .anyMatch(mount -> !pinned || text(mount, "Source").matches("|.*\\.Task\\.(ID|Name).*"));
         return losesData ? "a new task may start without the data of its volumes" : "";
-    }
-
-    private static String riskOfMove(JsonNode spec) {
-        if (!spec.at("/TaskTemplate/Placement/Preferences").isEmpty()) {
-            return "its placement preferences may want it that way";
-        }
-        if (!spec.at("/TaskTemplate/Resources/Reservations/GenericResources").isEmpty()
-                || spec.at("/TaskTemplate/ContainerSpec/Mounts")
-                        .valueStream()
-                        .anyMatch(mount -> text(mount, "Type").equals("bind"))) {
-            return "the other host may lack a device that it reserves or a path that it mounts";
-        }
-        // Docker's default is one task at a time, and 0 means all.
-        int atOnce = spec.at("/UpdateConfig/Parallelism").asInt(1);
-        boolean allAtOnce =
-                atOnce == 0 || atOnce >= spec.at("/Mode/Replicated/Replicas").asInt();
-        return allAtOnce && !spec.at("/UpdateConfig/Order").asText().equals("start-first")
-                ? "its update would stop all its tasks at once; --update-order start-first avoids that"
-                : riskOf(spec);
     }
 }

@@ -10,7 +10,6 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -23,9 +22,6 @@ sealed interface JoinAccess {
     /** The most managers to try. */
     int MAX_MANAGERS = 9;
 
-    /** Pause after a refused request; a retry is cheap. */
-    Duration SHORT_PAUSE = Duration.ofSeconds(3);
-
     /** An agent has given the token, and managers answer. */
     record Open(JoinRequest request, boolean manager) implements JoinAccess {}
 
@@ -36,7 +32,7 @@ sealed interface JoinAccess {
      * Asks one agent after the other.
      *
      * @param members agents whose engine has a leader of that Swarm
-     * @param formerNodeId this host's former node id in that Swarm; empty if none
+     * @param formerNodeId this host's former node id in that Swarm
      * @param advertise a local address that is not a VIP
      * @param port the raft port
      * @param expectedCa the CA that the Swarm must have; null if any will do
@@ -66,11 +62,6 @@ sealed interface JoinAccess {
                 return verified.isEmpty()
                         ? new Closed(new Plan.Refuse(Reason.MANAGERS_OUT_OF_REACH, managers.toString()))
                         : new Open(new JoinRequest(token, verified, advertise, port, null), manager);
-            }
-            if (reply instanceof PeerReply.Refused(String reason, String detail)
-                    && reason.equals(Reason.ONE_AT_A_TIME.label())) {
-                long next = ports.clock().nanos() + SHORT_PAUSE.toNanos();
-                return new Closed(new Plan.Wait(Reason.ONE_AT_A_TIME, detail, next));
             }
             boolean demoting = reply instanceof PeerReply.Refused refused
                     && refused.reason().equals(Reason.CHANGE_UNDER_WAY.label());

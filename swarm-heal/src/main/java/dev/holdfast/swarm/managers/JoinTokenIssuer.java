@@ -13,11 +13,9 @@ import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -30,9 +28,6 @@ import org.slf4j.LoggerFactory;
 /** Answers other agents' requests for a node's status, the Swarm's inventory and join tokens. */
 final class JoinTokenIssuer {
 
-    /** Time for a fresh host to become a manager after it gets the token. */
-    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
-
     private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
 
     private final KeeperDependencies ports;
@@ -40,10 +35,6 @@ final class JoinTokenIssuer {
     private final RoleMemory roles;
     private volatile ManagersConfig config = ManagersConfig.defaults();
     private volatile @Nullable SwarmSnapshot latest;
-    private @Nullable Admission lastAdmission;
-
-    /** A fresh host that was given the token for managers. */
-    private record Admission(String agent, long atNanos) {}
 
     JoinTokenIssuer(KeeperDependencies ports, RepairRunner repairs) {
         this.ports = ports;
@@ -80,7 +71,7 @@ final class JoinTokenIssuer {
                 if (!ports.peers().counts(from)) {
                     yield PeerReply.refused(Reason.NO_TOKEN, from + " is not among the configured agents");
                 }
-                yield formerNodeId.isEmpty() ? admit(from, seen) : readmit(from, formerNodeId, seen);
+                yield readmit(from, formerNodeId, seen);
             }
             default -> PeerReply.refused(Reason.NO_TOKEN, "unsupported request");
         };
@@ -158,39 +149,6 @@ final class JoinTokenIssuer {
                 .map(node -> Endpoint.parse(node.hostAddress(), Endpoint.SWARM_PORT))
                 .map(ports.peers()::agentAt)
                 .orElse("");
-    }
-
-    /** Admits a fresh host. Only the leader's agent does this, so that it knows who else is joining. */
-    private synchronized PeerReply admit(String from, SwarmSnapshot seen) {
-        if (!config.bootstrap()) {
-            return PeerReply.refused(Reason.BOOTSTRAP_OFF, "");
-        }
-        if (!seen.selfIsLeader()) {
-            return PeerReply.refused(Reason.NO_LEADER, "this host does not lead the swarm");
-        }
-        boolean manager = BootstrapPolicy.needsManager(
-                seen, config.target(), ports.peers().configured());
-        if (manager && lastAdmission != null && isUnderWay(lastAdmission, from, seen)) {
-            return PeerReply.refused(Reason.ONE_AT_A_TIME, lastAdmission.agent());
-        }
-        PeerReply reply = token(manager, seen);
-        if (reply instanceof PeerReply.Tokens) {
-            LOG.warn("Swarm: {} is in no swarm and may join this one as {}", from, manager ? "manager" : "worker");
-            lastAdmission = manager ? new Admission(from, ports.clock().nanos()) : lastAdmission;
-        }
-        return reply;
-    }
-
-    /** Whether another host was given the token and has not become a manager yet. */
-    private boolean isUnderWay(Admission other, String from, SwarmSnapshot seen) {
-        if (other.agent().equals(from) || ports.clock().nanos() - other.atNanos() > JOIN_TIMEOUT.toNanos()) {
-            return false;
-        }
-        return ports.peers().heard().stream()
-                .map(Peers.Heard::report)
-                .filter(report -> report.agent().equals(other.agent()))
-                .noneMatch(report -> seen.reachedManagers().stream()
-                        .anyMatch(member -> member.id().equals(report.nodeId())));
     }
 
     private PeerReply token(boolean manager, SwarmSnapshot seen) {

@@ -34,7 +34,6 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     private final EnumMap<MaintenanceTask, Plan> plans = new EnumMap<>(MaintenanceTask.class);
     private final EnumMap<MaintenanceTask, Keeper.Obstacle> obstacles = new EnumMap<>(MaintenanceTask.class);
     private final JoinTokenIssuer tokenIssuer;
-    private final BootstrapKeeper bootstrap;
     private volatile ManagersConfig config;
     private volatile SwarmConfig swarm;
     private volatile ManagersStatus status;
@@ -53,14 +52,10 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
         this.ports = ports;
         this.repairs = new RepairRunner(journal, ports.administration(), ports.clock());
         this.tokenIssuer = new JoinTokenIssuer(ports, repairs);
-        this.bootstrap = new BootstrapKeeper(ports, repairs, this::advertise);
-        keepers.put(MaintenanceTask.UNLOCK, new UnlockKeeper(repairs));
         keepers.put(MaintenanceTask.REJOIN, new RejoinKeeper(ports, repairs, this::advertiseForRejoin));
-        keepers.put(MaintenanceTask.BOOTSTRAP, bootstrap);
         keepers.put(MaintenanceTask.MANAGERS, new ManagerCountKeeper(this::countManagers, ports.peers(), repairs));
         keepers.put(
                 MaintenanceTask.OLD_ENTRIES, new ManagerCountKeeper(StaleNodePolicy::decide, ports.peers(), repairs));
-        keepers.put(MaintenanceTask.REBALANCE, new TaskRebalanceKeeper(ports.administration(), repairs));
         this.status = describe(config);
     }
 
@@ -129,9 +124,7 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
 
     @Override
     public PeerReply answer(String from, PeerRequest request) {
-        return request instanceof PeerRequest.Bootstrap asked
-                ? bootstrap.answer(from, asked)
-                : tokenIssuer.answer(from, request);
+        return tokenIssuer.answer(from, request);
     }
 
     /** {@return the status after the latest round} */

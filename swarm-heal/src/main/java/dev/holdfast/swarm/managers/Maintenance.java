@@ -16,11 +16,9 @@ public interface Maintenance {
      * @param snapshot the latest poll
      * @param master whether this host is MASTER
      * @param nowNanos on the healer's clock
-     * @param everInSwarm whether the engine was ever seen in a Swarm, also before a restart
      * @param observing whether the policy is observe right now
      */
-    record Round(
-            SwarmSnapshot snapshot, boolean master, long nowNanos, boolean everInSwarm, BooleanSupplier observing) {}
+    record Round(SwarmSnapshot snapshot, boolean master, long nowNanos, BooleanSupplier observing) {}
 
     /** Does the work that is due. An exception is logged and does not stop later rounds. */
     void maintain(Round round);

@@ -1,9 +1,7 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.plan.LabelledEnum;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration of the keepers.
@@ -12,25 +10,15 @@ import org.jspecify.annotations.Nullable;
  * @param mode whether that number is kept
  * @param deadAfter for how long a manager must be gone, without a break, before it is replaced; a minute or more
  * @param rejoin what a manager does after it dropped out
- * @param unlockKey opens a locked Swarm; null if there is none
- * @param bootstrap whether fresh hosts become one Swarm by themselves
- * @param rebalance whether tasks move back to a host that has returned
  */
-public record ManagersConfig(
-        int target,
-        MaintenanceMode mode,
-        Duration deadAfter,
-        RejoinMode rejoin,
-        @Nullable Secret unlockKey,
-        boolean bootstrap,
-        boolean rebalance) {
+public record ManagersConfig(int target, MaintenanceMode mode, Duration deadAfter, RejoinMode rejoin) {
 
     /** The shortest {@code dead-after}. */
     public static final Duration MIN_DEAD_AFTER = Duration.ofMinutes(1);
 
     /** {@return the defaults of the configuration file} */
     public static ManagersConfig defaults() {
-        return new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, null, false, false);
+        return new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO);
     }
 
     /** {@code swarm.heal.rejoin}. */

@@ -41,18 +41,12 @@ public record ManagersStatus(MaintenanceMode mode, int wanted, List<Task> tasks,
 
     /** The maintenance tasks, in the order in which they run. */
     public enum MaintenanceTask implements LabelledEnum {
-        /** A locked Swarm is opened. */
-        UNLOCK,
         /** A manager that dropped out leaves and joins again. */
         REJOIN,
-        /** Fresh hosts become one Swarm. */
-        BOOTSTRAP,
         /** The number of managers is kept. */
         MANAGERS,
         /** Old entries of rejoined nodes are removed. */
         OLD_ENTRIES,
-        /** Tasks move back to a host that has returned. */
-        REBALANCE,
         /** A task that must not run twice is frozen while this host is cut off. */
         ONCE
     }

@@ -43,12 +43,9 @@ final class RepairRunner {
         return observing.getAsBoolean();
     }
 
-    /**
-     * Under policy observe the agent still unlocks with the key it was given, and brings back a node that it took out
-     * itself.
-     */
+    /** Under policy observe the agent still brings back a node that it took out itself. */
     boolean isAllowed(Plan.Act act) {
-        return !isObserving() || act.action() == Action.UNLOCK || act.reason() == Reason.REJOINING;
+        return !isObserving() || act.reason() == Reason.REJOINING;
     }
 
     /**

@@ -1,5 +1,5 @@
 /**
- * Maintains a Swarm: bootstrap, unlock, rejoin, the number of managers, old nodes and task balance. The decisions are pure, and
+ * Maintains a Swarm: rejoining, the number of managers, and old nodes. The decisions are pure, and
  * most are in the classes named {@code ...Policy}; the keepers carry them out, one after the other.
  */
 @NullMarked

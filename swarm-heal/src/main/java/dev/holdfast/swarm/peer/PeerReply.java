@@ -49,9 +49,6 @@ public sealed interface PeerReply {
         }
     }
 
-    /** The peer lets the caller create the first Swarm, and has saved that. */
-    record Yielded(String nonce) implements PeerReply {}
-
     /** The services and their running tasks. */
     record Services(ServiceList list) implements PeerReply {}
 

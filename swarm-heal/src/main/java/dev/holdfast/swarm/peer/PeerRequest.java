@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.peer;
 
 import dev.holdfast.swarm.cluster.Endpoint;
-import java.util.List;
 
 /** What one agent asks of another. */
 public sealed interface PeerRequest {
@@ -35,26 +34,9 @@ public sealed interface PeerRequest {
      * Asks for a join token: answered with {@link PeerReply.Tokens}.
      *
      * @param clusterId the cluster the asking agent means
-     * @param formerNodeId its former node id as a manager of that cluster; empty if it is fresh
+     * @param formerNodeId its former node id as a manager of that cluster
      */
     record Tokens(String clusterId, String formerNodeId) implements PeerRequest {}
-
-    /**
-     * Asks for permission to create the first Swarm: answered with {@link PeerReply.Yielded}.
-     *
-     * @param nonce the attempt's unique id
-     * @param agents the names of all agents that count, the asking one included, in order
-     * @param begun whether the asking agent has called its engine in this attempt, so that only it can go on
-     */
-    record Bootstrap(String nonce, List<String> agents, boolean begun) implements PeerRequest {
-
-        public Bootstrap {
-            agents = List.copyOf(agents);
-            if (nonce.isEmpty() || nonce.length() > 100) {
-                throw new IllegalArgumentException("a nonce has 1 to 100 characters");
-            }
-        }
-    }
 
     /** Asks for the Swarm's objects: answered with {@link PeerReply.Inventory}. */
     record Inventory() implements PeerRequest {}

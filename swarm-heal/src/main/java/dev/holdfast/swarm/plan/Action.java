@@ -32,22 +32,16 @@ public enum Action implements LabelledEnum {
     LABEL,
     /** A container outside of services, which a leave took off a network of the Swarm, is connected again. */
     ATTACH,
-    /** This node makes the first Swarm. */
-    INIT,
     /** A worker becomes a manager. */
     PROMOTE,
     /** A manager becomes a worker. */
     DEMOTE,
     /** The entry of a node is removed. */
-    REMOVE,
-    /** The tasks of a service are rescheduled. */
-    REBALANCE,
-    /** A locked Swarm is unlocked. */
-    UNLOCK;
+    REMOVE;
 
     /** Fixes for services that run but are unreachable. */
     public static final Set<Action> CURES = Collections.unmodifiableSet(EnumSet.range(REVIVE_NETWORK, RESTART_ENGINE));
 
     /** Actions that maintain the nodes of a Swarm. */
-    public static final Set<Action> REPAIRS = Collections.unmodifiableSet(EnumSet.range(LEAVE, UNLOCK));
+    public static final Set<Action> REPAIRS = Collections.unmodifiableSet(EnumSet.range(LEAVE, REMOVE));
 }

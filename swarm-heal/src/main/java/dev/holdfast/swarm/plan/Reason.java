@@ -115,7 +115,6 @@ public enum Reason implements LabelledEnum {
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
     STOPPED_BY_RESTART("the agent restarted the engine, and the engine did not start a container again"),
     CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
-    DOWN_BUT_CONNECTED("the leader lists a node as down although it is connected, so it gets no tasks"),
     STALE_VXLAN("the engine left a VXLAN link behind, so no task here can join that overlay network"),
 
     RESTART_UNSAFE("a service is not reached, but restarting its tasks could do harm; check it"),
@@ -149,16 +148,6 @@ public enum Reason implements LabelledEnum {
     LABELS_WOULD_BE_LOST("the old entry of a node stays, because it has labels that the new one lacks"),
     /** The node got a certificate, but did not complete the join. */
     NEVER_CAME("a node started to join but never finished"),
-    /** Tasks stay where they moved when their host was lost. */
-    HOST_IDLE("a host that has returned is idle while others run several tasks"),
-    WAITING_FOR_AGENTS("the first swarm is made when every agent answers"),
-    WAITING_FOR_HOSTS("the first swarm is made when every host is fresh and its engine answers"),
-    WAITING_FOR_MASTER("the MASTER makes the swarm, then this host joins it"),
-    /** The Swarm cannot accept nodes now. */
-    WAITING_FOR_LEADER("another host is in a swarm, and this one joins it when it has a leader"),
-    ONE_AT_A_TIME("managers join one at a time"),
-    FRESH_HOSTS("every host is fresh"),
-    SWARM_EXISTS("another host is in the swarm"),
 
     // The managers: why something is wrong and nothing is done about it.
 
@@ -185,18 +174,6 @@ public enum Reason implements LabelledEnum {
     WOULD_LOSE_QUORUM("the remaining managers would have no quorum"),
     NOT_ENOUGH_NODES("there are not enough healthy nodes for so many managers"),
     CHANGE_STUCK("a change of the managers does not take effect"),
-    BOOTSTRAP_OFF("swarm.bootstrap is false there"),
-    /** In no Swarm, but with an error: perhaps its data is still on its disk. */
-    ENGINE_NOT_CLEAN("the engine is in no swarm, but reports an error"),
-    NOT_FRESH("this host was in a swarm before, and only fresh hosts make the first one"),
-    TWO_SWARMS("the other hosts are in different swarms"),
-    OTHER_AGENTS("the agents do not all name the same agents"),
-    NOT_PROMISED("another agent has not agreed that this one makes the swarm"),
-    /** A call to make the Swarm was made, or may have been. */
-    INIT_UNDER_WAY("that host has begun to make the swarm itself"),
-    OTHERS_TURN("that host is MASTER too and takes precedence"),
-    NO_KEY("the swarm is locked, and swarm.unlock-key is not set"),
-    KEY_REFUSED("the swarm is locked, and the key failed three times"),
 
     // Tasks that must not run twice.
 

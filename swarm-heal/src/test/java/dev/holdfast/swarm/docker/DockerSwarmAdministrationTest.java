@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The administrative calls against an engine made of canned answers, over loopback. */
 class DockerSwarmAdministrationTest {
 
-    private static final String KEY = "SWMKEY-1-abcdefghijklmnopqrstuvwxyz0123456789+/ABCDE";
+    private static final String TOKEN = "SWMTKN-1-abcdefghijklmnopqrstuvwxyz0123456789+/ABCDE";
 
     private final List<String> requests = new CopyOnWriteArrayList<>();
     private HttpServer server;
@@ -62,17 +62,14 @@ class DockerSwarmAdministrationTest {
     }
 
     @Test
-    void aKeyIsSentAndNeverShown() {
-        answer("/swarm/unlock", 200, "");
-        assertThat(administration.unlock(new Secret(KEY))).isEqualTo(new ApiReply.Ok<>("done"));
-        assertThat(requests).containsExactly("POST /swarm/unlock {\"UnlockKey\":\"" + KEY + "\"}");
-        assertThat(new Secret(KEY)).hasToString("(hidden)");
-    }
-
-    @Test
-    void anEngineThatQuotesTheKeyDoesNotMakeItPartOfTheFailure() {
-        answer("/swarm/unlock", 400, "{\"message\":\"invalid key " + KEY + "\"}");
-        assertThat(administration.unlock(new Secret(KEY)))
+    void anEngineThatQuotesTheTokenDoesNotMakeItPartOfTheFailure() {
+        answer("/swarm/join", 400, "{\"message\":\"invalid key " + TOKEN + "\"}");
+        assertThat(administration.join(new JoinRequest(
+                        new Secret(TOKEN),
+                        List.of(new Endpoint("10.0.0.2", 2377)),
+                        InetAddress.ofLiteral("10.0.0.1"),
+                        2377,
+                        null)))
                 .isEqualTo(new ApiReply.Refused<>(400, "invalid key (hidden)"));
     }
 
@@ -97,29 +94,13 @@ class DockerSwarmAdministrationTest {
                 200,
                 "{\"Version\":{\"Index\":17},\"Spec\":{\"Name\":\"web\",\"TaskTemplate\":{\"ForceUpdate\":2},\"UpdateConfig\":{\"Delay\":5}}}");
         answer("/services/s1/update", 200, "{\"Warnings\":null}");
-        assertThat(administration.reschedule("s1")).isEqualTo(new ApiReply.Ok<>("done"));
+        try (var services = new DockerServiceGateway(
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()))) {
+            assertThat(services.refresh("s1")).isEqualTo(new ApiReply.Ok<>("done"));
+        }
         assertThat(requests.getLast())
                 .isEqualTo(
                         "POST /services/s1/update?version=17&registryAuthFrom=spec {\"Name\":\"web\",\"TaskTemplate\":{\"ForceUpdate\":3},\"UpdateConfig\":{\"Delay\":5}}");
-    }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            3 | {}                                        | []              | ''
-            1 | {"Parallelism":1,"Order":"start-first"}   | []              | ''
-            1 | {}                                        | []              | stop all its tasks at once
-            3 | {"Parallelism":0,"Order":"stop-first"}    | []              | stop all its tasks at once
-            2 | {"Parallelism":2}                         | []              | stop all its tasks at once
-            3 | {}                                        | [{"Spread":{}}] | placement preferences
-            """)
-    void aMoveMustNotInterruptTheService(int replicas, String update, String preferences, String risk) {
-        answer("/services/s1", 200, """
-                {"Spec":{"Mode":{"Replicated":{"Replicas":%d}},"UpdateConfig":%s,
-                 "TaskTemplate":{"ContainerSpec":{"Image":"web"},"Placement":{"Preferences":%s}}}}""".formatted(replicas, update, preferences));
-        answer("/images/web/json", 200, "{}");
-        String found = administration.moveRisk("s1").text();
-        assertThat(found).contains(risk);
-        assertThat(found.isEmpty()).isEqualTo(risk.isEmpty());
     }
 
     @Test
@@ -185,21 +166,13 @@ class DockerSwarmAdministrationTest {
         answer("/", 503, "{\"message\":\"later\"}");
         InetAddress here = InetAddress.ofLiteral("10.0.0.1");
         administration.leave();
-        administration.init(here, 2377);
-        administration.unlock(new Secret(KEY));
         administration.removeNode("n1");
         administration.attach(new SwarmAdministration.Attachment("proxy", "web", List.of()));
         administration.join(
                 new JoinRequest(new Secret("T"), List.of(new Endpoint("10.0.0.2", 2377)), here, 2377, null));
         assertThat(requests)
                 .extracting(request -> request.split("[ ?]", 3)[1])
-                .containsExactly(
-                        "/swarm/leave",
-                        "/swarm/init",
-                        "/swarm/unlock",
-                        "/nodes/n1",
-                        "/networks/web/connect",
-                        "/swarm/join");
+                .containsExactly("/swarm/leave", "/nodes/n1", "/networks/web/connect", "/swarm/join");
     }
 
     /** The engine refuses a body of unknown length for the one, and needs a body for the other. */

@@ -10,7 +10,6 @@ import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.config.HealConfig;
@@ -38,7 +37,6 @@ import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.services.FakeServices;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -177,55 +175,6 @@ class KeepersRealEngineTest {
                 .count();
     }
 
-    @Test
-    void aLockedManagerIsOpenedWithTheKeyAndLeftAloneWithoutOne() throws Exception {
-        try (Cluster cluster = Cluster.start(1, directory)) {
-            awaitPoll(cluster, 1, seen -> seen.state() == SwarmState.INACTIVE);
-            cluster.engine(1).docker("swarm", "init", "--autolock", "--advertise-addr", Cluster.address(1));
-            String key = cluster.engine(1).docker("swarm", "unlock-key", "-q");
-            String secret = cluster.engine(1).docker("network", "create", "--driver", "overlay", "kept");
-            cluster.restart(1);
-            awaitPoll(cluster, 1, seen -> seen.state() == SwarmState.LOCKED);
-
-            ManagersConfig without = ManagersConfig.defaults();
-            ManagersConfig wrong = new ManagersConfig(
-                    3,
-                    MaintenanceMode.OFF,
-                    Duration.ofMinutes(5),
-                    RejoinMode.AUTO,
-                    new Secret("SWMKEY-1-7c37Cc8654o6p38HnroywCi19pllOnGtbdZEgtKxZu8"),
-                    false,
-                    false);
-            ManagersConfig right = new ManagersConfig(
-                    3, MaintenanceMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, new Secret(key), false, false);
-            try (Agent agent = agent(cluster.engine(1), 1, without, NoPeers.NONE)) {
-                awaitTask(agent, task -> task.reason().equals("no-key"));
-                assertThat(agent.keepers().status().repairs()).isEmpty();
-                agent.keepers().reconfigure(wrong, CONFIG);
-                awaitTask(agent, task -> task.reason().equals("backoff"));
-                assertThat(agent.keepers().status().repairs().get(Action.UNLOCK))
-                        .isEqualTo(new Journal.Count(0, 1));
-                assertThat(cluster.poll(1).state()).isEqualTo(SwarmState.LOCKED);
-                agent.keepers().reconfigure(right, CONFIG);
-                awaitPoll(cluster, 1, SwarmSnapshot::selfIsLeader);
-                awaitTask(
-                        agent,
-                        task -> task.task() == MaintenanceTask.UNLOCK
-                                && task.reason().equals("as-it-should-be"));
-                // Others see it unlocked before the engine has answered to who did it.
-                await().atMost(Duration.ofSeconds(90))
-                        .untilAsserted(() -> assertThat(
-                                        agent.keepers().status().repairs().get(Action.UNLOCK))
-                                .isEqualTo(new Journal.Count(1, 1)));
-            }
-            assertThat(cluster.engine(1).docker("network", "ls", "-q", "--no-trunc"))
-                    .contains(secret);
-            assertThat(Files.readString(directory.resolve("state1/heal-journal.jsonl")))
-                    .contains("\"unlock\"")
-                    .doesNotContain(key);
-        }
-    }
-
     private static void awaitTask(Agent agent, Predicate<ManagersStatus.Task> wanted) {
         await().atMost(Duration.ofSeconds(90))
                 .pollInterval(Duration.ofMillis(200))
@@ -257,8 +206,8 @@ class KeepersRealEngineTest {
             }
             awaitPoll(cluster, 1, seen -> managers(seen) == 3 && seen.nodes().size() == 4);
             String dead = cluster.poll(3).nodeId();
-            ManagersConfig config = new ManagersConfig(
-                    3, MaintenanceMode.ON, ManagersConfig.MIN_DEAD_AFTER, RejoinMode.AUTO, null, false, false);
+            ManagersConfig config =
+                    new ManagersConfig(3, MaintenanceMode.ON, ManagersConfig.MIN_DEAD_AFTER, RejoinMode.AUTO);
             try (Agent agent = agent(cluster.engine(1), 1, config, NoPeers.NONE)) {
                 cluster.cut(3);
                 await().atMost(Duration.ofMinutes(5))
@@ -435,13 +384,7 @@ class KeepersRealEngineTest {
                 two.keepers()
                         .reconfigure(
                                 new ManagersConfig(
-                                        MANAGERS.target(),
-                                        MANAGERS.mode(),
-                                        MANAGERS.deadAfter(),
-                                        RejoinMode.FORCE,
-                                        null,
-                                        false,
-                                        false),
+                                        MANAGERS.target(), MANAGERS.mode(), MANAGERS.deadAfter(), RejoinMode.FORCE),
                                 CONFIG);
                 awaitReturn(cluster, agents, former);
                 // Its old entry is gone, so only the join itself can say that.

@@ -3,7 +3,6 @@ package dev.holdfast.swarm.managers;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.cluster.Placements;
-import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.cluster.SwarmObjects;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +17,6 @@ final class FakeAdministration implements SwarmAdministration {
     ApiReply<Placements> placed = new ApiReply.NotAsked<>();
     boolean liveRestore;
     List<Attachment> attachments = List.of();
-    ApiReply<String> risk = new ApiReply.Ok<>("");
     ApiReply<SwarmObjects> inventory = new ApiReply.Ok<>(new SwarmObjects(List.of()));
 
     private ApiReply<String> called(String call) {
@@ -48,20 +46,10 @@ final class FakeAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> init(java.net.InetAddress advertise, int port) {
-        return called("init " + advertise.getHostAddress() + ":" + port);
-    }
-
-    @Override
     public ApiReply<String> join(JoinRequest request) {
         String token = request.token().reveal();
         return called("join " + token.substring(token.lastIndexOf('-') + 1) + " " + request.managers() + " "
                 + request.advertise().getHostAddress() + ":" + request.port());
-    }
-
-    @Override
-    public ApiReply<String> unlock(Secret key) {
-        return called("unlock " + key.reveal());
     }
 
     @Override
@@ -87,16 +75,6 @@ final class FakeAdministration implements SwarmAdministration {
     @Override
     public ApiReply<Placements> placements() {
         return placed;
-    }
-
-    @Override
-    public ApiReply<String> moveRisk(String serviceId) {
-        return risk;
-    }
-
-    @Override
-    public ApiReply<String> reschedule(String serviceId) {
-        return called("place " + serviceId);
     }
 
     @Override

@@ -38,50 +38,16 @@ class KeepersTest {
     private Keepers keepers(MaintenanceMode mode) {
         administration.placed = new ApiReply.Ok<>(Looks.placements());
         return new Keepers(
-                new ManagersConfig(3, mode, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, false),
+                new ManagersConfig(3, mode, Duration.ofMinutes(1), RejoinMode.AUTO),
                 Looks.SWARM,
                 Looks.ports(administration, NoPeers.NONE, clock),
                 new Journal(StateFolder.in(stateDir), clock));
-    }
-
-    private Keepers rebalancing() {
-        administration.placed = new ApiReply.Ok<>(Looks.placements(Looks.service("s1", "n1", "n1", "n2")));
-        return new Keepers(
-                new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, true),
-                Looks.SWARM,
-                Looks.ports(administration, NoPeers.NONE, clock),
-                new Journal(StateFolder.in(stateDir), clock));
-    }
-
-    @Test
-    void servicesUseAReturnedHostAgainOnceAllIsCalm() {
-        Keepers keepers = rebalancing();
-        lookFor(keepers, Duration.ofMinutes(1), true, manager(1), manager(2), gone(3));
-        lookFor(keepers, Duration.ofSeconds(290), true, manager(1), manager(2), manager(3));
-        lookFor(keepers, Duration.ofMinutes(10), false, manager(1), manager(2), manager(3));
-        assertThat(administration.calls).isEmpty();
-        lookFor(keepers, Duration.ofSeconds(30), true, manager(1), manager(2), manager(3));
-        assertThat(administration.calls).containsExactly("place s1");
-    }
-
-    @Test
-    void nothingIsMovedWhileANodeIsPaused() {
-        Keepers keepers = rebalancing();
-        lookFor(
-                keepers,
-                Duration.ofMinutes(10),
-                true,
-                manager(1),
-                manager(2),
-                manager(3),
-                Looks.worker(4, "pause", "ready"));
-        assertThat(administration.calls).isEmpty();
     }
 
     @Test
     void aManagerThatMayBeAliveWithTheWitnessIsNotReplaced() {
         Keepers keepers = new Keepers(
-                new ManagersConfig(3, MaintenanceMode.ON, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, false),
+                new ManagersConfig(3, MaintenanceMode.ON, Duration.ofMinutes(1), RejoinMode.AUTO),
                 Looks.SWARM,
                 new KeeperDependencies(
                         administration, NoPeers.NONE, () -> StateVersion.NONE, _ -> true, Set::of, clock, () -> true),
@@ -97,7 +63,7 @@ class KeepersTest {
         for (int i = 0; i < 60; i++) {
             clock.advance(Duration.ofSeconds(2));
             SwarmSnapshot seen = poll(clock.nanos(), manager(1), manager(2), gone(3), worker(4));
-            keepers.maintain(new Maintenance.Round(seen, true, clock.nanos(), true, () -> true));
+            keepers.maintain(new Maintenance.Round(seen, true, clock.nanos(), () -> true));
         }
         assertThat(administration.calls).isEmpty();
         assertThat(task(keepers).plan()).isEqualTo("would-demote");
@@ -200,13 +166,6 @@ class KeepersTest {
         Keepers keepers = keepers(MaintenanceMode.ON);
         administration.placed = new ApiReply.Refused<>(500, "deadline exceeded");
         lookFor(keepers, Duration.ofMinutes(2), true, manager(1), worker(2), worker(3));
-        assertThat(administration.calls).isEmpty();
-    }
-
-    @Test
-    void aServiceThatCouldLoseDataIsNotMoved() {
-        administration.risk = new ApiReply.Ok<>("it has a volume");
-        lookFor(rebalancing(), Duration.ofMinutes(10), true, manager(1), manager(2), manager(3));
         assertThat(administration.calls).isEmpty();
     }
 }

@@ -118,7 +118,7 @@ final class Looks {
     }
 
     static Maintenance.Round round(SwarmSnapshot poll, boolean master) {
-        return new Maintenance.Round(poll, master, poll.observedNanos(), true, () -> false);
+        return new Maintenance.Round(poll, master, poll.observedNanos(), () -> false);
     }
 
     /** A replicated service that was last changed at raft's index 5, and the nodes of its tasks. */

@@ -96,7 +96,7 @@ class LyingAgentTest {
 
     private Keepers keepers() {
         return new Keepers(
-                new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(5), mode, null, false, false),
+                new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(5), mode),
                 Looks.SWARM,
                 new KeeperDependencies(
                         engine,
@@ -268,7 +268,7 @@ class LyingAgentTest {
         Secret right = Looks.tokens(Looks.TRUST_ROOT).manager();
         return Stream.of(
                 new PeerReply.NoAnswer(""),
-                PeerReply.refused(Reason.ONE_AT_A_TIME, ""),
+                PeerReply.refused(Reason.CHANGE_UNDER_WAY, ""),
                 new PeerReply.Tokens(right, true, List.of()),
                 new PeerReply.Tokens(
                         new Secret(right.reveal() + "wrong"), true, List.of(new Endpoint("10.0.0.9", 2377))));

@@ -30,7 +30,7 @@ class ManagerCountPolicyTest {
     private static final Duration DEAD_AFTER = Duration.ofMinutes(5);
 
     private static ManagersConfig config(MaintenanceMode mode, int target) {
-        return new ManagersConfig(target, mode, DEAD_AFTER, RejoinMode.AUTO, null, false, false);
+        return new ManagersConfig(target, mode, DEAD_AFTER, RejoinMode.AUTO);
     }
 
     /** The plan after the same nodes have been seen for that long, every ten seconds. */

@@ -130,8 +130,8 @@ class RedundancySimulationTest {
             }
             SwarmSnapshot poll = hasQuorum() ? Looks.poll(now, nodes) : Looks.poll(SwarmState.NO_LEADER, now);
             history = history.after(poll);
-            ManagersConfig config = new ManagersConfig(
-                    target, MaintenanceMode.ON, Duration.ofMinutes(5), RejoinMode.AUTO, null, false, false);
+            ManagersConfig config =
+                    new ManagersConfig(target, MaintenanceMode.ON, Duration.ofMinutes(5), RejoinMode.AUTO);
             Plan plan = ManagerCountPolicy.decide(
                     new ManagerCountPolicy.Inputs(config, true, poll, history, Set.of(), Set.of(), now));
             if (plan instanceof Plan.Act act) {

@@ -178,7 +178,7 @@ class RejoinTest {
     void observeStopsALeaveThatIsBeingPrepared() {
         rounds(Duration.ofMinutes(2), SwarmState.WORKER, limbo());
         keepers.maintain(new Maintenance.Round(
-                Looks.poll(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> tokenAsked));
+                Looks.poll(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), () -> tokenAsked));
         assertThat(tokenAsked).isTrue();
         assertThat(fallen.calls).isEmpty();
     }
@@ -188,7 +188,7 @@ class RejoinTest {
         rounds(Duration.ofMinutes(2), SwarmState.WORKER, limbo());
         Path journal = directory.resolve("fallen").resolve(Journal.FILE);
         keepers.maintain(new Maintenance.Round(
-                Looks.poll(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> Files.exists(journal)));
+                Looks.poll(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), () -> Files.exists(journal)));
         assertThat(journal).content().contains("leave");
         assertThat(journal.resolveSibling(RejoinKeeper.PendingJoin.FILE)).doesNotExist();
         assertThat(fallen.calls).isEmpty();

@@ -72,7 +72,7 @@ public final class TcpConnections implements AutoCloseable {
      */
     public static boolean stalledTo(InetSocketAddress remote) {
         try (TcpConnections sockets = new TcpConnections()) {
-            return !sockets.find(0, remote, STALLED_AFTER).isEmpty();
+            return !sockets.findStalled(remote).isEmpty();
         }
     }
 
@@ -84,21 +84,7 @@ public final class TcpConnections implements AutoCloseable {
      */
     public static int resetStalledTo(InetSocketAddress remote) {
         try (TcpConnections sockets = new TcpConnections()) {
-            return sockets.reset(sockets.find(0, remote, STALLED_AFTER));
-        }
-    }
-
-    /** Whether that host is connected to this port of this host. Fails as {@link #stalledTo} does. */
-    public static boolean existFrom(InetAddress host, int port) {
-        try (TcpConnections sockets = new TcpConnections()) {
-            return !sockets.find(port, new InetSocketAddress(host, 0), 0).isEmpty();
-        }
-    }
-
-    /** Resets all connections of that host to this port of this host, and is otherwise like {@link #resetStalledTo}. */
-    public static int resetFrom(InetAddress host, int port) {
-        try (TcpConnections sockets = new TcpConnections()) {
-            return sockets.reset(sockets.find(port, new InetSocketAddress(host, 0), 0));
+            return sockets.reset(sockets.findStalled(remote));
         }
     }
 
@@ -106,7 +92,7 @@ public final class TcpConnections implements AutoCloseable {
     public static Map<InetAddress, Duration> silencesTo(int port) {
         Map<InetAddress, Duration> silences = new HashMap<>();
         try (TcpConnections sockets = new TcpConnections()) {
-            sockets.list(0, port, (found, socket) -> {
+            sockets.list(port, (found, socket) -> {
                 ByteBuffer info = tcpInfo(socket);
                 if (info.limit() >= TCPI_BYTES_RECEIVED + Long.BYTES && info.getLong(TCPI_BYTES_RECEIVED) > 0) {
                     Duration age = Duration.ofMillis(Integer.toUnsignedLong(info.getInt(TCPI_LAST_DATA_RECV)));
@@ -144,13 +130,12 @@ public final class TcpConnections implements AutoCloseable {
         return count;
     }
 
-    /** A port of 0 matches all. */
-    private List<Found> find(int localPort, InetSocketAddress remote, int retransmissions) {
+    private List<Found> findStalled(InetSocketAddress remote) {
         List<Found> all = new ArrayList<>();
-        list(localPort, remote.getPort(), (found, socket) -> {
+        list(remote.getPort(), (found, socket) -> {
             // inet_diag_msg: family, state, timer (1: retransmit), retransmissions, id.
             int retransmitted = socket.get(2) == 1 ? Byte.toUnsignedInt(socket.get(3)) : 0;
-            if (retransmitted >= retransmissions && found.remote().equals(remote.getAddress())) {
+            if (retransmitted >= STALLED_AFTER && found.remote().equals(remote.getAddress())) {
                 all.add(found);
             }
         });
@@ -158,9 +143,9 @@ public final class TcpConnections implements AutoCloseable {
     }
 
     /** The kernel filters by port, but not by address. */
-    private void list(int localPort, int remotePort, BiConsumer<Found, ByteBuffer> each) {
+    private void list(int remotePort, BiConsumer<Found, ByteBuffer> each) {
         byte[] filter = ByteBuffer.allocate(ID_BYTES)
-                .putShort((short) localPort)
+                .putShort((short) 0)
                 .putShort((short) remotePort)
                 .array();
         // A socket that listens on all addresses has IPv4 peers in IPv6's list.
