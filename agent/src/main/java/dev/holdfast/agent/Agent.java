@@ -157,11 +157,6 @@ public final class Agent {
                     }
 
                     @Override
-                    public boolean reportsBlockedGossip() {
-                        return probe.get().reportsBlockedGossip();
-                    }
-
-                    @Override
                     public @Nullable String expectedBack(Manager manager, long lostNanos) {
                         return goodbyes.expectedBack(manager, lostNanos);
                     }

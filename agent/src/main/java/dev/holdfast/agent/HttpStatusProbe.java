@@ -11,7 +11,6 @@ import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.Peers.PublicStatusProbe;
 import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.services.ServiceCheck;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.DateTimeException;
@@ -118,20 +117,6 @@ final class HttpStatusProbe implements PublicStatusProbe {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return List.of();
-        }
-    }
-
-    @Override
-    public boolean reportsBlockedGossip() {
-        try {
-            return source.ask(List.of())
-                    .path("agents")
-                    .valueStream()
-                    .flatMap(agent -> agent.at("/status/swarm/services/faults").valueStream())
-                    .anyMatch(fault -> fault.asText().startsWith(ServiceCheck.OVERLAY_OF));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return true;
         }
     }
 

@@ -11,7 +11,6 @@ import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.peer.PeerReply;
@@ -45,7 +44,7 @@ final class TestCommandHandler {
     private static final String CHECKED_AT = "/status/swarm/services/checkedAt";
 
     private static final Set<CheckResult.Kind> ONLY_IF_FAILED =
-            Set.of(CheckResult.Kind.CONTAINER, CheckResult.Kind.LOCAL_TASK, CheckResult.Kind.GOSSIP);
+            Set.of(CheckResult.Kind.CONTAINER, CheckResult.Kind.GOSSIP);
 
     private TestCommandHandler() {}
 
@@ -201,15 +200,14 @@ final class TestCommandHandler {
             Peers peers,
             @Nullable SwarmHealer healer,
             ExecutorService threads) {
-        ServiceList list = snapshot.state() == SwarmState.WORKER
-                ? ServiceListReader.ask(peers, snapshot)
-                : ServiceListReader.read(
-                        gateway, snapshot, healer == null ? null : healer.stoppedTasks(), Instant.now());
+        ServiceList list =
+                ServiceListReader.read(gateway, snapshot, healer == null ? null : healer.stoppedTasks(), Instant.now());
         if (list == null) {
             return null;
         }
         List<CheckResult> checks =
                 new ArrayList<>(ServiceCheck.run(gateway, snapshot, list, new TcpManagerProbe(), threads));
+        checks.addAll(ServiceCheck.insideContainers(gateway, snapshot, list));
         List<SwarmTask> onOverlay = list.tasks().stream()
                 .filter(task -> task.isRunning() && !task.addresses().isEmpty())
                 .toList();
@@ -229,8 +227,7 @@ final class TestCommandHandler {
     private static String whyUnknown(SwarmSnapshot snapshot) {
         return switch (snapshot.state()) {
             case HAS_LEADER -> "the engine does not list the services";
-            case WORKER ->
-                "no manager's agent lists the services for this worker; that needs a leader, the channel between the agents, and at most about 200 tasks";
+            case WORKER -> "a worker does not know the services; run this on a manager";
             case NO_LEADER -> "the Swarm has no leader";
             default -> "the Swarm is " + snapshot.state() + ": " + snapshot.detail();
         };
@@ -264,7 +261,11 @@ final class TestCommandHandler {
                                             .valueStream()
                                             .map(JsonNode::asText)));
         } else {
-            add(checks, true, status.path("node").asText(), "not checked: its agent reports nothing about services")
+            add(
+                            checks,
+                            true,
+                            status.path("node").asText(),
+                            "not checked: names on that host, because only a manager with a leader knows the services")
                     .put("checked", false);
         }
     }
@@ -275,8 +276,7 @@ final class TestCommandHandler {
                     Instant.now().plusSeconds(agent.path("clockSkewSeconds").asLong());
             long seconds = Duration.between(Instant.parse(agent.at(CHECKED_AT).asText()), theirNow)
                     .toSeconds();
-            return "names and ports checked " + (seconds < 120 ? Math.max(0, seconds) + " s" : seconds / 60 + " min")
-                    + " ago";
+            return "ports checked " + (seconds < 120 ? Math.max(0, seconds) + " s" : seconds / 60 + " min") + " ago";
         } catch (DateTimeException | ArithmeticException e) {
             return "at its last check";
         }

@@ -64,7 +64,7 @@ class TestCommandHandlerTest {
         assertThat(answer.path("checks")
                         .valueStream()
                         .map(check -> check.path("from").asText() + ": " + check.path("good")))
-                .contains("b: false", "c, names and ports checked 6 min ago: true");
+                .contains("b: false", "c, ports checked 6 min ago: true");
     }
 
     @Test

@@ -4,12 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.SwarmTrial.Setup;
-import java.net.DatagramSocket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,7 +21,7 @@ class CuresTest {
 
     @Test
     @Tag("soak")
-    void aNameThatMissesATaskGetsItsServiceRefreshed(Lab lab) throws Exception {
+    void aNameThatMissesATaskIsFoundByTheTestAndTheAdviceHelps(Lab lab) throws Exception {
         SwarmTrial.run("a name misses a task", lab, Setup.of(1).withWorkers(1).withClient(), trial -> {
             Dockerd worker = trial.cluster().workers().getFirst();
             awaitChecked(trial);
@@ -33,64 +31,16 @@ class CuresTest {
                     "--force",
                     "backend",
                     containers(worker, "page").getFirst());
-            checkNow(trial);
-            assertCured(trial, "refresh-service");
+            Await.until(
+                    "the advice",
+                    CURE,
+                    () -> trial.agent(trial.manager(1))
+                            .tryCommand("test")
+                            .out()
+                            .contains("docker service update --force page"));
+            trial.manager(1).docker("service", "update", "-d", "--no-resolve-image", "--force", "page");
+            Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
         });
-    }
-
-    @Test
-    @Tag("soak")
-    void aTaskThatLostItsLinkIsRestartedAndNoOther(Lab lab) throws Exception {
-        SwarmTrial.run("a task loses its link", lab, Setup.of(1).withClient(), trial -> {
-            Dockerd engine = trial.manager(1);
-            engine.docker(
-                    "service",
-                    "update",
-                    "--quiet",
-                    "--no-resolve-image",
-                    "--update-parallelism",
-                    "0",
-                    "--cap-add",
-                    "NET_ADMIN",
-                    "api");
-            awaitChecked(trial);
-            List<String> api = containers(engine, "api");
-            String device = engine.docker(
-                            "exec", api.getFirst(), "/bin/busybox", "ip", "-o", "addr", "show", "to", "10.0.0.0/16")
-                    .split(" +", -1)[1];
-            engine.docker("exec", api.getFirst(), "/bin/busybox", "ip", "link", "set", device, "down");
-            checkNow(trial);
-            assertCured(trial, "restart-task");
-            assertThat(containers(engine, "api")).contains(api.getLast()).doesNotContain(api.getFirst());
-        });
-    }
-
-    @Test
-    @Tag("soak")
-    void anEngineWithoutItsOverlayNetworkIsRestarted(Lab lab) throws Exception {
-        SwarmTrial.run(
-                "an engine starts without its overlay network", lab, Setup.of(1).withClient(), trial -> {
-                    startWithoutOverlayNetwork(trial, trial.manager(1));
-                    assertCured(trial, "restart-engine");
-                });
-    }
-
-    @Test
-    @Tag("soak")
-    void aWorkerChecksNamesAndRestartsItsEngineWithoutOverlayNetwork(Lab lab) throws Exception {
-        SwarmTrial.run(
-                "a worker starts without its overlay network",
-                lab,
-                Setup.of(1).withWorkers(1).withPromises().withClient(),
-                trial -> {
-                    Dockerd worker = trial.cluster().workers().getFirst();
-                    AgentProcess agent = trial.agent(worker);
-                    agent.process().awaitLine("the services are whole", CURE);
-                    assertThat(agent.command("test"))
-                            .contains("this host: name api", "ok    m1: ", "The services are whole");
-                    startWithoutOverlayNetwork(trial, worker);
-                    assertCured(trial, agent, "restart-engine");
-                });
     }
 
     /** The worker knew only the lost manager when it started, and looks for gossip nowhere else. */
@@ -123,7 +73,7 @@ class CuresTest {
                             () -> ServiceClient.unanswered(
                                     trial.cluster(), trial.cluster().workers()),
                             List.of());
-                    assertThat(agent.log()).doesNotContain("Swarm: restart-engine", "Swarm: refresh-service");
+                    assertThat(agent.log()).doesNotContain("Swarm: restart-engine");
                 });
     }
 
@@ -197,8 +147,7 @@ class CuresTest {
                     stopped.restart(lab);
                     Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
                     trial.took("restart-engine", start);
-                    assertThat(trial.managers())
-                            .noneMatch(engine -> trial.agent(engine).log().contains("Swarm: refresh-service:"));
+                    assertThat(stopped).isSameAs(healer);
                 });
     }
 
@@ -228,12 +177,6 @@ class CuresTest {
             assertCured(trial, "remove-link");
             assertThat(host.exec("ip", "-o", "link")).contains("vx-office");
         });
-    }
-
-    private static boolean isDown(Dockerd leader, Dockerd engine) {
-        return Swarm.nodes(leader).stream()
-                .anyMatch(node -> node.address().equals(engine.host().address())
-                        && node.state().equals("down"));
     }
 
     /** The worker answers, but only a leader can start its task again. */
@@ -360,79 +303,6 @@ class CuresTest {
                 });
     }
 
-    /** At a shutdown, systemd may stop the containers before the engine. */
-    @Test
-    @Tag("soak")
-    void aTaskThatARebootLeftStoppedIsReported(Lab lab) throws Exception {
-        SwarmTrial.run(
-                "a reboot leaves a task stopped",
-                lab,
-                Setup.of(1).withWorkers(1).withClient(),
-                trial -> {
-                    Dockerd manager = trial.manager(1);
-                    Dockerd worker = trial.cluster().workers().getFirst();
-                    AgentProcess agent = trial.agent(manager);
-                    String create = "service create -d --no-resolve-image --name db --constraint node.role==worker"
-                            + " --restart-condition on-failure " + Dockerd.IMAGE + " sh -c";
-                    String server = "trap exit TERM; while /bin/busybox sleep 0.2; do :; done";
-                    manager.docker(Stream.concat(Stream.of(create.split(" ")), Stream.of(server))
-                            .toArray(String[]::new));
-                    String task = awaitAnother(worker, "db", "");
-                    // The agent watches only tasks that have run for a minute.
-                    SwarmTrial.pass(Duration.ofSeconds(75));
-
-                    worker.docker("stop", task);
-                    Await.until(
-                            "the task to complete",
-                            SwarmTrial.SOON,
-                            () -> manager.docker("service", "ps", "db").contains("Complete"));
-                    worker.stop();
-                    agent.process().awaitLine("a service lacks tasks: db", CURE);
-                    worker.restart(lab);
-
-                    String advice = "docker service update --force db";
-                    Await.until("the worker to be back", SwarmTrial.RAFT, () -> !isDown(manager, worker));
-                    assertThat(agent.tryCommand("test").out()).contains(advice);
-                    assertThat(containers(worker, "db")).isEmpty();
-                    manager.docker("service", "update", "-d", "--no-resolve-image", "--force", "db");
-                    awaitAnother(worker, "db", task);
-                    assertThat(agent.tryCommand("test").out()).contains("db ").doesNotContain(advice);
-                });
-    }
-
-    /** The other agents may see neither the election nor a node that is down. */
-    @Test
-    @Tag("soak")
-    void aTaskThatARestartOfTheLeaderLeftStoppedIsReportedByAll(Lab lab) throws Exception {
-        SwarmTrial.run(
-                "a restart of the leader leaves a task stopped",
-                lab,
-                Setup.of(3).withClient(),
-                trial -> {
-                    Dockerd leader = SwarmCluster.awaitLeader(trial.managers(), SwarmTrial.RAFT);
-                    String create = "service create -d --no-resolve-image --name db --constraint node.hostname=="
-                            + leader.host().name() + " --restart-condition on-failure " + Dockerd.IMAGE + " sh -c";
-                    String server = "trap exit TERM; while /bin/busybox sleep 0.2; do :; done";
-                    leader.docker(Stream.concat(Stream.of(create.split(" ")), Stream.of(server))
-                            .toArray(String[]::new));
-                    String task = awaitAnother(leader, "db", "");
-                    SwarmTrial.pass(Duration.ofSeconds(75));
-
-                    // An engine that stops reports the end of its tasks only sometimes.
-                    leader.docker("stop", task);
-                    Await.until(
-                            "the task to complete",
-                            SwarmTrial.SOON,
-                            () -> leader.docker("service", "ps", "db").contains("Complete"));
-                    leader.stop();
-                    leader.restart(lab);
-
-                    for (Dockerd engine : trial.managers()) {
-                        trial.agent(engine).process().awaitLine("a service lacks tasks: db", CURE);
-                    }
-                });
-    }
-
     private static String awaitAnother(Dockerd engine, String service, String old) {
         return Await.value(
                 "a new task of " + service,
@@ -441,24 +311,6 @@ class CuresTest {
                         .filter(id -> !id.equals(old))
                         .findFirst()
                         .orElse(null));
-    }
-
-    /** Returns when the agent has had the engine restarted. */
-    private static void startWithoutOverlayNetwork(SwarmTrial trial, Dockerd engine) throws Exception {
-        engine.kill();
-        // An engine that finds this port taken at its start does not try again.
-        try (DatagramSocket _ = engine.host().call(() -> new DatagramSocket(7946))) {
-            engine.restart(trial.lab());
-            trial.agent(engine).process().awaitLine("[network-dead]", CURE);
-        }
-        Await.holdsFor(
-                "clients get no answer",
-                SwarmTrial.SOON,
-                () -> !unanswered(trial).isEmpty());
-        // The command stops the engine, and the test starts it again as a supervisor would.
-        trial.configure(engine, "heal.restart-engine = [\"/bin/kill\", \"%d\"]".formatted(engine.pid()));
-        engine.process().awaitExit(CURE);
-        engine.restart(trial.lab());
     }
 
     private static List<String> containers(Dockerd engine, String service) {
@@ -472,27 +324,12 @@ class CuresTest {
         return ServiceClient.unanswered(trial.cluster(), trial.cluster().engines());
     }
 
-    /** Only what worked before is cured. */
     private static void awaitChecked(SwarmTrial trial) {
         trial.agent(trial.manager(1)).process().awaitLine("the services are whole", CURE);
     }
 
-    /** A new agent checks at once, a running one within ten minutes. */
-    private static void checkNow(SwarmTrial trial) {
-        Await.until(
-                "clients to miss an answer",
-                SwarmTrial.SOON,
-                () -> !unanswered(trial).isEmpty());
-        AgentProcess agent = trial.agent(trial.manager(1));
-        agent.terminate();
-        agent.restart();
-    }
-
     private static void assertCured(SwarmTrial trial, String action) {
-        assertCured(trial, trial.agent(trial.manager(1)), action);
-    }
-
-    private static void assertCured(SwarmTrial trial, AgentProcess agent, String action) {
+        AgentProcess agent = trial.agent(trial.manager(1));
         Instant start = Instant.now();
         agent.process().awaitLine("Swarm: " + action + ":", CURE);
         Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());

@@ -96,7 +96,7 @@ final class LyingAgent {
                 "nobody",
                 new StateVersion(HUGE, Long.MAX_VALUE),
                 true,
-                null,
+                false,
                 null);
     }
 

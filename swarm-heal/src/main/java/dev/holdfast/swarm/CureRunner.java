@@ -5,6 +5,7 @@ import static dev.holdfast.swarm.SwarmHealer.LOG;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.config.HealConfig;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.journal.Journal;
@@ -36,7 +37,6 @@ final class CureRunner {
     private final EngineRestarter restarter;
     private @Nullable ServiceHealth handled;
     private Plan plan = Plan.allWell();
-    private boolean wasBlocked;
 
     CureRunner(HealDependencies dependencies, ServiceWatcher services, Journal journal, EngineRestarter restarter) {
         this.restarter = restarter;
@@ -47,10 +47,10 @@ final class CureRunner {
 
     /** @param configUnchanged asked before and after each line of the journal: an operator may change the policy during the checks (up to 30 s) or the write */
     @SuppressWarnings("ReferenceEquality")
-    void run(@Nullable SwarmSnapshot snapshot, HealConfig heal, BooleanSupplier configUnchanged) {
+    void run(@Nullable SwarmSnapshot snapshot, HealConfig heal, Duration sinceForce, BooleanSupplier configUnchanged) {
         ServiceHealth health = services.health();
         // Use each result only once: it does not show the effect of the fix yet.
-        if (snapshot == null || health == null || health == handled) {
+        if (snapshot == null || snapshot.state() != SwarmState.HAS_LEADER || health == null || health == handled) {
             return;
         }
         handled = health;
@@ -61,44 +61,15 @@ final class CureRunner {
         plan = CurePolicy.decide(
                 health,
                 snapshot,
-                heal.mode(),
-                !heal.restartEngine().isEmpty(),
-                this::countInLastHour,
-                id -> (id.equals(snapshot.nodeId())
-                                ? dependencies.services().engineRestartRisk()
-                                : dependencies.services().restartRisk(id))
-                        .text(),
+                heal,
+                sinceForce,
+                () -> hasRestartedWithin(sinceForce),
+                this::restartRisk,
                 dependencies.clock().nanos());
-        // A firewall may block only one direction, which this host does not notice.
-        if (plan instanceof Plan.Act act
-                && act.action() != Action.RESTART_TASK
-                && act.reason() != Reason.NETWORK_DEAD) {
-            if (dependencies.statuses().reportsBlockedGossip()) {
-                wasBlocked = true;
-                plan = new Plan.Refuse(Reason.NO_CURE, act.detail());
-            } else if (wasBlocked) {
-                // Gossip needs time after a firewall was opened.
-                wasBlocked = false;
-                services.resetFaultTimers();
-                plan = new Plan.Wait(
-                        Reason.SETTLING, act.detail(), dependencies.clock().nanos());
-            }
-        }
-        if (plan instanceof Plan.Act act && act.action() == Action.RESTART_ENGINE) {
-            String risk = dependencies.services().startRisk().text();
-            plan = risk.isEmpty() ? act : new Plan.Refuse(Reason.RESTART_UNSAFE, act.detail() + "; " + risk);
-        }
         Journal.logChange("services", before, plan);
         if (plan instanceof Plan.Act act && !act.dryRun() && configUnchanged.getAsBoolean()) {
-            ApiReply<String> reply = perform(act, configUnchanged, () -> switch (act.action()) {
-                case RESTART_ENGINE -> restarter.run(heal.restartEngine(), configUnchanged);
-                case RESTART_TASK -> dependencies.services().stop(act.subject());
-                default -> dependencies.services().refresh(act.subject());
-            });
-            // A refused call has changed nothing, so the fault stays. The hourly limit bounds the retries.
-            if (!(reply instanceof ApiReply.Refused<String>) && !reply.wasNotSent()) {
-                services.cured(act.subject());
-            }
+            perform(act, configUnchanged, () -> restarter.run(heal.restartEngine(), configUnchanged));
+            services.checkAgain();
         }
     }
 
@@ -130,23 +101,27 @@ final class CureRunner {
         return called;
     }
 
-    private ApiReply<String> perform(Plan.Act act, BooleanSupplier configUnchanged, Supplier<ApiReply<String>> call) {
-        return journal.perform(act, () -> configUnchanged.getAsBoolean() ? call.get() : new ApiReply.NotAsked<>());
+    private void perform(Plan.Act act, BooleanSupplier configUnchanged, Supplier<ApiReply<String>> call) {
+        journal.perform(act, () -> configUnchanged.getAsBoolean() ? call.get() : new ApiReply.NotAsked<>());
     }
 
     Plan plan() {
         return plan;
     }
 
+    private String restartRisk() {
+        String risk = dependencies.services().startRisk().text();
+        return risk.isEmpty() ? dependencies.services().engineRestartRisk().text() : risk;
+    }
+
     /** Leaves out the restarts right after a force, which have no subject. */
-    private int countInLastHour(Action action) {
+    private boolean hasRestartedWithin(Duration time) {
         try {
-            return (int) journal.entries(action).stream()
-                    .filter(call -> !call.subject().isEmpty() && call.age().compareTo(Duration.ofHours(1)) < 0)
-                    .count();
+            return journal.entries(Action.RESTART_ENGINE).stream()
+                    .anyMatch(call -> !call.subject().isEmpty() && call.age().compareTo(time) < 0);
         } catch (IOException e) {
             LOG.warn("Swarm: cannot read the journal: {}", e.toString());
-            return Integer.MAX_VALUE;
+            return true;
         }
     }
 }

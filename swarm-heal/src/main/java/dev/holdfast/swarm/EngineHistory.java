@@ -3,7 +3,6 @@ package dev.holdfast.swarm;
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
 import dev.holdfast.swarm.api.SwarmGateway;
-import dev.holdfast.swarm.cluster.KnownManagers;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.host.StateFolder;
@@ -28,8 +27,7 @@ final class EngineHistory {
         try {
             byte[] content = store.read(FILE);
             saved = content == null ? "" : new String(content, StandardCharsets.UTF_8);
-            // Older agents wrote only the known managers.
-            this.everInSwarm = !saved.isEmpty() || store.size(KnownManagers.FILE) > 0;
+            this.everInSwarm = !saved.isEmpty();
         } catch (IOException e) {
             LOG.warn("Swarm: cannot read whether this node was in a Swarm: {}", e.toString());
         }

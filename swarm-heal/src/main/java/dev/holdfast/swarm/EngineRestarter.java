@@ -93,8 +93,12 @@ final class EngineRestarter {
                     .filter(each -> each.running() && each.meantToRun())
                     .forEach(each -> awaited.put(each.id(), each.startedAt()));
         }
-        ApiReply<String> reply = services.restartEngine(
-                () -> stillWanted.getAsBoolean() ? runAndPoll(command) : new ApiReply.NotAsked<>());
+        Runnable undo = services.beforeStoppingAll();
+        ApiReply<String> reply = stillWanted.getAsBoolean() ? runAndPoll(command) : new ApiReply.NotAsked<>();
+        // A command that ran and failed may have stopped the containers all the same.
+        if (reply.wasNotSent()) {
+            undo.run();
+        }
         restartedNanos = clock.nanos();
         if (!(reply instanceof ApiReply.Ok<String>) && engine.state() != SwarmState.DOCKER_DOWN) {
             // The engine has not stopped, so whoever stops a container now means it.
@@ -266,7 +270,7 @@ final class EngineRestarter {
             String detail,
             BooleanSupplier stillWanted,
             BooleanSupplier done) {
-        // Without a subject it does not count towards the hourly limit of cures.
+        // Without a subject it does not use up the one later restart that CurePolicy allows.
         Plan.Act act = new Plan.Act(Action.RESTART_ENGINE, "", reason, detail, false);
         ApiReply<String> reply = journal.perform(
                 act,

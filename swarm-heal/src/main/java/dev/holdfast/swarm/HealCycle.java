@@ -19,6 +19,7 @@ import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.ForceAttempts;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.AgentReport;
@@ -150,7 +151,14 @@ final class HealCycle {
         }
         proposer.release();
         services.refreshRunningHere(snapshot.state());
-        cures.run(engine.snapshot(), authority.config().heal(), authority.configLasts());
+        ForceAttempts.Call forced = recorder.attempts().last();
+        if (forced != null) {
+            cures.run(
+                    engine.snapshot(),
+                    authority.config().heal(),
+                    Duration.ofNanos(clock.nanos() - forced.atNanos()),
+                    authority.configLasts());
+        }
         return plan;
     }
 
@@ -457,6 +465,7 @@ final class HealCycle {
         }
         recorder.forced(id, result, pause, detail);
         evidence.expire();
+        services.forced();
         return new HealOutcome(decided, result, detail);
     }
 

@@ -306,7 +306,6 @@ public final class SwarmHealer implements AutoCloseable {
                         dependencies.peers().configured());
             case PeerRequest.Release release -> promises.release(from, release);
             case PeerRequest.Heal() -> acceptHealRequest(from);
-            case PeerRequest.Services() -> cycle.services().forWorkers();
             case PeerRequest.CheckServices() -> {
                 requestServiceCheck();
                 yield new PeerReply.Done("");
@@ -467,7 +466,7 @@ public final class SwarmHealer implements AutoCloseable {
 
     // ---- status
 
-    /** {@return the tasks that healing or a reboot has stopped} */
+    /** {@return the tasks that healing has stopped} */
     public StoppedTasks stoppedTasks() {
         return cycle.services().stopped();
     }

@@ -80,7 +80,7 @@ final class Agents {
         SwarmHealer.Poll poll = rig.healer.latest();
         if (poll == null) {
             return new AgentReport(
-                    name(rig), false, null, 0, "", "", "", "", rig.healer.stateVersion(), false, null, null);
+                    name(rig), false, null, 0, "", "", "", "", rig.healer.stateVersion(), false, false, null);
         }
         SwarmSnapshot seen = poll.snapshot();
         return new AgentReport(

@@ -63,13 +63,4 @@ class DamagedStateTest {
                 .isThrownBy(() -> KnownManagers.read(folder, KnownManagers.FILE))
                 .withMessage("known-managers.json is damaged: the checksum is wrong");
     }
-
-    @Test
-    void whatAnOlderAgentWroteIsStillRead() throws IOException {
-        folder.replace(KnownManagers.FILE, """
-                {"at":"1970-01-01T00:00:00Z","nodeId":"m1","cluster":{"id":"c","autolock":true,"dataPathPort":4790},\
-                "managers":[{"id":"m1","hostname":"host1","endpoint":"10.0.0.1:2377"},\
-                {"id":"m2","hostname":"host2","endpoint":"10.0.0.2:2377"}]}""".getBytes(StandardCharsets.UTF_8));
-        assertThat(KnownManagers.read(folder, KnownManagers.FILE)).isEqualTo(WRITTEN);
-    }
 }

@@ -2,7 +2,6 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.cluster.KnownManagers;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.host.StateFolder;
@@ -52,12 +51,6 @@ class EngineHistoryTest {
     void aLockedEngineHasNoNodeIdButASwarm() {
         EngineHistory past = new EngineHistory(StateFolder.in(folder));
         past.update(seen(SwarmState.LOCKED, ""), "");
-        assertThat(new EngineHistory(StateFolder.in(folder)).everInSwarm()).isTrue();
-    }
-
-    @Test
-    void managersKnownToAnOlderAgentAreProofToo() throws Exception {
-        Files.writeString(folder.resolve(KnownManagers.FILE), "{}");
         assertThat(new EngineHistory(StateFolder.in(folder)).everInSwarm()).isTrue();
     }
 

@@ -17,7 +17,6 @@ import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.FakeServices;
-import dev.holdfast.swarm.services.ServiceHealth;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -291,20 +290,6 @@ class EngineRestarterTest {
     }
 
     @Test
-    void aCommandThatCouldNotStartIsNoRestartInVain() {
-        rig.onCommand = () -> {};
-        rig.commandResult = new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "no such file");
-        rig.runSeconds(60);
-        gossip = "forced by hand";
-        othersReturnAndTakeTheTask();
-        assertThat(rig.commands).hasSize(1);
-        assertThat(rig.healer.status().cure().reason()).isNotEqualTo(Reason.NO_CURE);
-        assertThat(rig.healer.status().services().faults())
-                .allMatch(ServiceHealth.Fault::worked)
-                .isNotEmpty();
-    }
-
-    @Test
     void aTaskThatStopsSlowlyIsWaitedFor() {
         secondsToStop = 20;
         heal();
@@ -405,24 +390,12 @@ class EngineRestarterTest {
     }
 
     @Test
-    void aForceByHandIsFoundByTheNewGossipName() {
+    void aForceByHandIsFoundByTheNewGossipNameAndOnlyReported() {
         rig.runSeconds(60);
         gossip = "forced by hand";
         othersReturnAndTakeTheTask();
-        assertThat(rig.forced).isEmpty();
-        assertThat(rig.commands).hasSize(1);
-    }
-
-    @Test
-    void aRestartThatDidNotHelpIsNotRepeated() {
-        rig.onCommand = () -> {};
-        rig.runSeconds(60);
-        gossip = "forced by hand";
-        othersReturnAndTakeTheTask();
-        rig.newHealer(HealMode.GUARDED);
-        rig.master();
-        rig.runSeconds(4_000);
-        assertThat(rig.commands).hasSize(1);
+        assertThat(rig.commands).isEmpty();
+        assertThat(rig.healer.status().services().text()).contains("network ingress", "systemctl restart docker");
     }
 
     /** As seen on a slow host. */

@@ -296,7 +296,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                 seen == null ? "" : seen.leader().map(Manager::id).orElse(""),
                 healer.stateVersion(),
                 true,
-                null,
+                false,
                 healer.status().runningServices());
     }
 

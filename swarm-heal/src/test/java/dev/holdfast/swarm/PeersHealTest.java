@@ -304,7 +304,7 @@ class PeersHealTest {
 
     private static AgentReport report(SwarmState state, long epoch) {
         return new AgentReport(
-                "agent2", false, state, 0, "m2", "at", "", "", new StateVersion(epoch, 50), true, null, null);
+                "agent2", false, state, 0, "m2", "at", "", "", new StateVersion(epoch, 50), true, false, null);
     }
 
     @Test

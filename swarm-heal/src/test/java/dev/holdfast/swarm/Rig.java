@@ -79,7 +79,7 @@ public final class Rig implements HealListener {
             "",
             StateVersion.NONE,
             true,
-            null,
+            false,
             null);
 
     /** The managers, by id, whose agent answers although their engine does not. */
@@ -89,7 +89,6 @@ public final class Rig implements HealListener {
     boolean networkAlive = true;
 
     boolean diverted;
-    boolean gossipBlocked;
 
     ApiReply<String> commandResult = new ApiReply.Ok<>("done");
 
@@ -230,11 +229,6 @@ public final class Rig implements HealListener {
                                         .filter(m -> answering.contains(m.endpoint()) || agentOnly.contains(m.id()))
                                         .map(told)
                                         .toList();
-                            }
-
-                            @Override
-                            public boolean reportsBlockedGossip() {
-                                return gossipBlocked;
                             }
                         },
                         () -> uptime,

@@ -3,16 +3,12 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.api.ApiReply;
-import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.FakeServices;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,17 +18,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A Swarm with a leader, and a service that clients do not reach. */
+/** A Swarm with a leader, and a container that says that its name and its task are broken. */
 class ServicesCuredTest {
 
     @TempDir
     Path stateDir;
 
     private final List<String> done = new ArrayList<>();
-    private boolean nameIsRight = true;
-    private boolean cureHelps = true;
-    private int replicas = 1;
-    private ApiReply<String> reply = new ApiReply.Ok<>("done");
+    private int entered;
     private Rig rig;
 
     @BeforeEach
@@ -41,8 +34,8 @@ class ServicesCuredTest {
         rig.services = new FakeServices() {
             @Override
             public ApiReply<List<SwarmService>> services() {
-                return new ApiReply.Ok<>(List.of(new SwarmService(
-                        "web", "web", replicas, Map.of(), List.of(), done.size(), false, false, false)));
+                return new ApiReply.Ok<>(List.of(
+                        new SwarmService("web", "web", 1, Map.of(), List.of(), done.size(), false, false, false)));
             }
 
             @Override
@@ -58,14 +51,14 @@ class ServicesCuredTest {
 
             @Override
             public ApiReply<String> runInside(String containerId, String script, List<String> words) {
-                return new ApiReply.Ok<>("name web\n" + (nameIsRight ? "10.0.1.3" : "10.0.1.9") + "\nasked\n");
+                entered++;
+                return new ApiReply.Ok<>("name web\n10.0.1.9\naddress 10.0.1.3\nsilent 10.0.1.3\nasked\n");
             }
 
             @Override
             public ApiReply<String> refresh(String serviceId) {
                 done.add("refresh " + serviceId);
-                nameIsRight = cureHelps;
-                return reply;
+                return new ApiReply.Ok<>("done");
             }
         };
         rig.newHealer(HealMode.GUARDED);
@@ -80,155 +73,74 @@ class ServicesCuredTest {
         rig.engine = () -> Swarms.hasLeader(3, 1);
     }
 
-    @Test
-    void aNameThatWentStaleIsCuredByARefreshOfItsService() {
+    private void force() {
         rig.runSeconds(30);
-        nameIsRight = false;
+        rig.engine = () -> Swarms.noLeader(3);
+        for (int i = 0; i < 900 && rig.forced.isEmpty(); i++) {
+            rig.runSeconds(1);
+        }
+        assertThat(rig.forced).hasSize(1);
+    }
+
+    @Test
+    void noContainerIsEnteredAsARoutine() {
+        rig.runSeconds(30);
         somebodyReturns();
-        rig.runSeconds(80);
-        assertThat(done).isEmpty();
-        assertThat(rig.healer.status().services())
-                .isNotNull()
-                .satisfies(health -> assertThat(health.faults()).isNotEmpty());
+        rig.runSeconds(4_000);
+        assertThat(entered).isZero();
+    }
+
+    @Test
+    void aTestEntersOnceAndOnlyReports() {
+        rig.runSeconds(30);
+        rig.healer.requestServiceCheck();
         rig.runSeconds(60);
-        assertThat(done).containsExactly("refresh web");
-        rig.runSeconds(30);
-        assertThat(rig.healer.status().services())
-                .isNotNull()
-                .satisfies(health -> assertThat(health.faults()).isEmpty());
-    }
-
-    @Test
-    void nothingIsRefreshedWhileAnotherAgentSeesAFirewall() {
-        rig.gossipBlocked = true;
-        nameGoesStale();
-        assertThat(done).isEmpty();
-        rig.gossipBlocked = false;
-        rig.runSeconds(75);
-        assertThat(done).as("gossip gets time to mend the name").isEmpty();
-        rig.runSeconds(120);
-        assertThat(done).containsExactly("refresh web");
-    }
-
-    @Test
-    void aCureThatDoesNotHelpIsNotTriedAgain() {
-        cureHelps = false;
-        rig.runSeconds(30);
-        nameIsRight = false;
-        somebodyReturns();
+        assertThat(rig.healer.status().services().text()).contains("10.0.1.9", "docker service update --force web");
         rig.runSeconds(4_000);
-        assertThat(done).containsExactly("refresh web");
-        assertThat(rig.healer.status().cure().reason()).isEqualTo(Reason.NO_CURE);
-    }
-
-    @Test
-    void aRefusedCureIsOnRecordAsAFailureAndTriedThreeTimesAtMost() throws Exception {
-        reply = new ApiReply.Refused<>(500, "update out of sequence");
-        cureHelps = false;
-        nameGoesStale();
-        assertThat(rig.healer.journal(100))
-                .filteredOn(line -> line.contains("out of sequence"))
-                .allMatch(line -> line.contains("\"result\":\"failure\""))
-                .hasSize(3);
-    }
-
-    /** Its image may be gone, for example: the task that is left would not come back either. */
-    @Test
-    void aServiceWhoseTasksDoNotAllStartKeepsThoseThatRun() {
-        replicas = 2;
-        nameGoesStale();
+        assertThat(entered).isOne();
         assertThat(done).isEmpty();
-        assertThat(rig.healer.status().cure().reasonLabel()).isEqualTo("restart-unsafe");
-    }
-
-    private void nameGoesStale() {
-        rig.runSeconds(30);
-        nameIsRight = false;
-        somebodyReturns();
-        rig.runSeconds(1_500);
     }
 
     @Test
-    void whatNeverWorkedIsLeftAlone() {
-        nameIsRight = false;
+    void afterAForceContainersAreAskedForAWhileAndDecideNothing() {
+        force();
+        rig.runSeconds(180);
+        assertThat(entered).isPositive();
+        entered = 0;
         rig.runSeconds(4_000);
+        assertThat(entered).isZero();
         assertThat(done).isEmpty();
-    }
-
-    @Test
-    void anEngineWhoseOverlayNetworkIsDeadIsRestartedAgainOnlyIfThatHelped() {
-        rig.networkAlive = false;
-        rig.runSeconds(20);
         assertThat(rig.commands).isEmpty();
-        rig.runSeconds(3_000);
-        assertThat(rig.commands).containsExactly(List.of("/bin/restart"));
+    }
+
+    @Test
+    void aDeadNetworkThatNoForceCausedIsOnlyReported() {
+        rig.networkAlive = false;
+        rig.runSeconds(4_000);
+        assertThat(rig.commands).isEmpty();
+        assertThat(rig.healer.status().services().text()).contains("systemctl restart docker");
+    }
+
+    @Test
+    void aForceAllowsOneLaterRestartAlsoIfTheAgentRestarts() {
+        force();
+        rig.networkAlive = false;
+        rig.runSeconds(200);
+        assertThat(rig.commands).hasSize(1);
         rig.newHealer(HealMode.GUARDED);
         rig.master();
         rig.runSeconds(1_000);
         assertThat(rig.commands).hasSize(1);
-        assertThat(rig.healer.status().cure().detail()).contains("did not help");
-        rig.networkAlive = true;
-        rig.runSeconds(20);
-        rig.networkAlive = false;
-        rig.runSeconds(100);
-        assertThat(rig.commands).hasSize(2);
-    }
-
-    @Test
-    void aRestartCommandThatDidNotStartIsTriedAgainAfterAnHour() {
-        rig.commandResult = new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "no such file");
-        rig.networkAlive = false;
-        rig.runSeconds(4_000);
-        assertThat(rig.commands).hasSize(2);
-    }
-
-    /** The engine may have stopped all its containers before the command failed. */
-    @Test
-    void aRestartCommandThatRanAndFailedIsNotRepeated() {
-        rig.commandResult = new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "timed out");
-        rig.networkAlive = false;
-        rig.runSeconds(8_000);
-        assertThat(rig.commands).hasSize(1);
+        assertThat(rig.healer.status().cure().reason()).isEqualTo(Reason.NO_CURE);
     }
 
     @Test
     void underObserveNothingIsDone() {
-        rig.newHealer(HealMode.OBSERVE);
-        rig.master();
-        rig.runSeconds(30);
-        nameIsRight = false;
+        force();
+        rig.healer.setPolicy(HealMode.OBSERVE);
         rig.networkAlive = false;
-        somebodyReturns();
         rig.runSeconds(600);
-        assertThat(done).isEmpty();
         assertThat(rig.commands).isEmpty();
         assertThat(rig.healer.status().cure().kind()).isEqualTo("would-restart-engine");
-    }
-
-    @Test
-    void observeStopsACureWhileTheJournalIsWritten() {
-        StateFolder disk = rig.store;
-        rig.store = (StateFolder) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {StateFolder.class}, (_, method, arguments) -> {
-                    if (method.getName().equals("append")
-                            && arguments[1].toString().contains("refresh-service")) {
-                        rig.healer.reconfigure(Rig.config(HealMode.OBSERVE));
-                    }
-                    return method.invoke(disk, arguments);
-                });
-        rig.newHealer(HealMode.GUARDED);
-        rig.master();
-        rig.runSeconds(30);
-        nameIsRight = false;
-        somebodyReturns();
-        rig.runSeconds(600);
-        assertThat(stateDir.resolve(Journal.FILE)).content().contains("refresh-service");
-        assertThat(done).isEmpty();
-    }
-
-    @Test
-    void theStatusSaysWhatAnImageWithoutPingLeavesUnchecked() {
-        rig.runSeconds(60);
-        assertThat(rig.healer.status().services().text()).contains("not checked: tasks of web", "ping");
     }
 }

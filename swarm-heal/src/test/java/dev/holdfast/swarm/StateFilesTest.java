@@ -4,13 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.holdfast.swarm.cluster.ClusterFacts;
-import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.KnownManagers;
 import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.promise.PromiseStore;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -38,28 +34,6 @@ class StateFilesTest {
         try (var files = Files.list(directory.resolve("deeper"))) {
             assertThat(files).containsExactly(directory.resolve("deeper/" + KnownManagers.FILE));
         }
-    }
-
-    @Test
-    void filesOfTheFirstVersionAreRead(@TempDir Path directory) throws IOException {
-        StateFolder store = StateFolder.in(directory);
-        Files.writeString(directory.resolve(KnownManagers.FILE), """
-            {"at":"1970-01-01T00:00:00Z","nodeId":"m1","managers":[{"id":"m1","hostname":"host1",\
-            "endpoint":"[fd00::1]:2377"},{"id":"m2","hostname":""}]}\
-            """);
-        assertThat(KnownManagers.read(store, KnownManagers.FILE))
-                .isEqualTo(new KnownManagers(
-                        "m1",
-                        null,
-                        List.of(
-                                new Manager("m1", "host1", new Endpoint("fd00::1", 2377), "", false),
-                                new Manager("m2", "", null, "", false))));
-        Files.writeString(
-                directory.resolve(StateVersionTracker.FILE),
-                "{\"nodeId\":\"m1\",\"clusterId\":\"c\",\"epoch\":3,\"index\":70}");
-        StateVersionTracker lineage = new StateVersionTracker(store, new PromiseStore(store, HealClock.system()), 0);
-        assertThat(lineage.stateVersion()).isEqualTo(new StateVersion(3, 70));
-        assertThat(lineage.nodeId() + " of " + lineage.clusterId()).isEqualTo("m1 of c");
     }
 
     /** An agent that waited for it, or that it took the memory of, would never start again. */

@@ -35,7 +35,7 @@ class StateVersionTrackerTest {
                         "m2",
                         new StateVersion(epoch, 0),
                         true,
-                        null,
+                        false,
                         null),
                 0);
     }

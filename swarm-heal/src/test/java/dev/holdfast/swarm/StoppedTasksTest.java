@@ -10,7 +10,6 @@ import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.services.FakeServices;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +18,6 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** A force stops the task of db, which ends with 0 as databases do. Its restart policy does not replace it. */
 class StoppedTasksTest {
@@ -211,82 +208,5 @@ class StoppedTasksTest {
         delayed = true;
         heal();
         assertThat(started).containsExactly("db");
-    }
-
-    /** The node's version changes when it registers again. */
-    @ParameterizedTest
-    @CsvSource({"11, 1", "10, 0"})
-    void oneThatEndsWithARebootIsReportedAndNotStarted(long versionOfTheNode, int reported) {
-        rig.runSeconds(30);
-        rig.clock.advance(Duration.ofMinutes(5));
-        complete();
-        rig.engine = () -> Swarms.hasLeader(2, 2, versionOfTheNode);
-        rig.newHealer(HealMode.EAGER);
-        rig.runSeconds(600);
-        assertThat(started).isEmpty();
-        assertThat(missing()).hasSize(reported).allMatch(text -> text.contains("docker service update --force db"));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"20, 1", "120, 0"})
-    void oneThatEndsRightBeforeARebootIsReported(int secondsBefore, int reported) {
-        rig.runSeconds(30);
-        complete();
-        rig.runSeconds(secondsBefore);
-        rig.engine = () -> Swarms.hasLeader(2, 2, 11);
-        rig.newHealer(HealMode.EAGER);
-        rig.runSeconds(30);
-        assertThat(missing()).hasSize(reported);
-    }
-
-    /** An election can pass between two polls. */
-    @Test
-    void oneThatEndsWithAQuickRestartOfTheLeaderIsReported() {
-        rig.engine = () -> Swarms.hasLeader(2, 1);
-        rig.runSeconds(120);
-        complete();
-        rig.engine = () -> Swarms.hasLeader(2, 2, 11);
-        rig.runSeconds(30);
-        assertThat(missing()).hasSize(1);
-    }
-
-    @Test
-    void oneWhoseNodeRegistersSomeSecondsAfterTheLeaderIsBackIsReported() {
-        rig.runSeconds(120);
-        rig.engine = () -> Swarms.noLeader(2);
-        rig.runSeconds(12);
-        rig.engine = () -> Swarms.hasLeader(2, 2);
-        rig.runSeconds(22);
-        complete();
-        rig.engine = () -> Swarms.hasLeader(2, 2, 11);
-        rig.runSeconds(30);
-        assertThat(missing()).hasSize(1);
-    }
-
-    @Test
-    void oneThatHealingHasJustStartedIsReportedAfterARestartOfDocker() {
-        rig.runSeconds(30);
-        rig.master();
-        rig.engine = () -> Swarms.noLeader(2);
-        for (int second = 0; second < 400 && started.isEmpty(); second += 5) {
-            rig.runSeconds(5);
-        }
-        rig.runSeconds(20);
-        rig.engine = () -> Swarms.noLeader(2);
-        rig.runSeconds(12);
-        tasks.set(1, task("t2", 1, "shutdown", "complete", rig.clock.now()));
-        rig.engine = () -> Swarms.hasLeader(1, 1, 11);
-        rig.runSeconds(30);
-        assertThat(missing()).hasSize(1);
-    }
-
-    @Test
-    void oneThatEndsAfterItsNodeGotALabelIsDone() {
-        rig.runSeconds(90);
-        rig.engine = () -> Swarms.hasLeader(2, 2, 11);
-        rig.runSeconds(20);
-        complete();
-        rig.runSeconds(30);
-        assertThat(missing()).isEmpty();
     }
 }

@@ -32,7 +32,7 @@ public final class OwnReport {
             StateVersion stateVersion,
             long nowNanos) {
         if (poll.isEmpty()) {
-            return new AgentReport(node, master, null, 0, "", "", "", "", stateVersion, false, null, null);
+            return new AgentReport(node, master, null, 0, "", "", "", "", stateVersion, false, false, null);
         }
         SwarmSnapshot snapshot = poll.get().snapshot();
         long stateAgeNanos = snapshot.observedNanos() - poll.get().stateSinceNanos();

@@ -9,7 +9,6 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectReader;
@@ -19,14 +18,12 @@ import com.fasterxml.jackson.databind.deser.std.StringDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.databind.type.LogicalType;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -39,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes messages as JSON: {@code {"type": "Reach", "body": {...}}}. The type is the record's simple name. It supports
- * every record of the sealed interfaces whose components are strings, numbers, booleans, times, enums, lists or records. A
+ * every record of the sealed interfaces whose components are strings, numbers, booleans, enums, lists or records. A
  * missing, out-of-range or wrongly typed field makes a message malformed. Unknown fields are ignored, because they may
  * come from a newer version.
  */
@@ -83,10 +80,7 @@ public final class PeerCodec {
                     text.setCoercion(shape, CoercionAction.Fail);
                 }
             })
-            .addModule(new SimpleModule()
-                    .addDeserializer(String.class, new PlainText())
-                    .addSerializer(Instant.class, ToStringSerializer.instance)
-                    .addDeserializer(Instant.class, new Timestamp()))
+            .addModule(new SimpleModule().addDeserializer(String.class, new PlainText()))
             .build();
 
     /** Sanitizes strings from peers, because they appear in logs and on terminals. */
@@ -96,13 +90,6 @@ public final class PeerCodec {
         @Override
         public String deserialize(JsonParser parser, DeserializationContext context) throws IOException {
             return sanitize(super.deserialize(parser, context));
-        }
-    }
-
-    private static final class Timestamp extends JsonDeserializer<Instant> {
-        @Override
-        public Instant deserialize(JsonParser parser, DeserializationContext context) throws IOException {
-            return Instant.parse(parser.getText());
         }
     }
 

@@ -38,11 +38,8 @@ public record PeerRequestRouter(
                 managers.get().contains(manager)
                         ? new PeerReply.Reached(probe.answers(manager))
                         : new PeerReply.Refused(NOT_A_MANAGER, manager + " is not a known manager");
-            case PeerRequest.Promise _,
-                    PeerRequest.Release _,
-                    PeerRequest.Services _,
-                    PeerRequest.CheckServices _,
-                    PeerRequest.Heal _ -> healing.answer(from, request);
+            case PeerRequest.Promise _, PeerRequest.Release _, PeerRequest.CheckServices _, PeerRequest.Heal _ ->
+                healing.answer(from, request);
             case PeerRequest.Standing _, PeerRequest.Word _, PeerRequest.Tokens _, PeerRequest.Inventory _ ->
                 keepers.answer(from, request);
             // PeerMessenger answers these itself.

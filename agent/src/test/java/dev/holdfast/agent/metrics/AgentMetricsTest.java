@@ -260,9 +260,9 @@ class AgentMetricsTest {
                 new ServiceHealth(
                         2,
                         List.of(new ServiceHealth.Fault(
-                                new CheckResult(CheckResult.Kind.TASKS, "s1", "s1", false, "web 1/2"), 0, 0, true))),
+                                new CheckResult(CheckResult.Kind.TASKS, "s1", "s1", false, "web 1/2"), 0, 0))),
                 new Plan.Nothing(Reason.AS_IT_SHOULD_BE, ""),
-                Map.of(Action.REFRESH_SERVICE, new Journal.Count(1, 0)),
+                Map.of(Action.RESTART_ENGINE, new Journal.Count(1, 0)),
                 null,
                 List.of(),
                 null);

@@ -6,14 +6,10 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.agent.peers.PeerCodec.UnreadableException;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Secret;
-import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmObjects;
-import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
@@ -21,7 +17,6 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.TaskAssignments;
 import java.lang.reflect.RecordComponent;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -47,14 +42,14 @@ class PeerCodecTest {
             "leader ✓",
             new StateVersion(2, 34_567),
             true,
-            null,
+            false,
             null);
 
     static Stream<PeerRequest> requests() {
         return Stream.of(
                 new PeerRequest.Report(REPORT),
                 new PeerRequest.Report(
-                        new AgentReport("b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null, null)),
+                        new AgentReport("b", false, null, 0, "", "", "", "", StateVersion.NONE, false, false, null)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
                 new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
                 new PeerRequest.Release("book", 6, 8),
@@ -63,7 +58,6 @@ class PeerCodecTest {
                 new PeerRequest.Word("node"),
                 new PeerRequest.Tokens("cluster", ""),
                 new PeerRequest.Inventory(),
-                new PeerRequest.Services(),
                 new PeerRequest.CheckServices());
     }
 
@@ -77,20 +71,6 @@ class PeerCodecTest {
                 new PeerReply.Standing("cluster", new NodeStatus(NodeStatus.Kind.LIMBO, false)),
                 new PeerReply.Tokens(new Secret("S"), true, List.of(new Endpoint("10.0.0.1", 2377))),
                 new PeerReply.Inventory("cluster", new SwarmObjects(List.of())),
-                new PeerReply.Services(new ServiceList(
-                        List.of(new SwarmService("s", "web", 1, Map.of(), List.of(), 7, false, false, false)),
-                        List.of(new SwarmTask(
-                                "t",
-                                "s",
-                                "n",
-                                1,
-                                "running",
-                                "running",
-                                "",
-                                Instant.ofEpochSecond(9),
-                                Map.of("net", "10.0.1.2"))),
-                        Set.of("n"),
-                        List.of(new CheckResult(CheckResult.Kind.TASKS, "s", "s", false, "web 1/2")))),
                 new PeerReply.Word(new TaskAssignments(
                         "ready", List.of("t1"), List.of(), Map.of("t2", 60_000L), Map.of("db", "db"), 5_000)),
                 new PeerReply.Inventory(

@@ -75,7 +75,7 @@ class PeerMessengerTest {
                 "",
                 StateVersion.NONE,
                 true,
-                null,
+                false,
                 null);
     }
 

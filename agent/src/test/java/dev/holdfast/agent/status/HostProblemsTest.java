@@ -118,8 +118,7 @@ class HostProblemsTest {
             """)
     void whatANewLeaderDoesNotKnowYetIsNoError(String text, String problem) {
         List<ServiceHealth.Fault> faults = Stream.of("db, not known yet: the leader has not heard h1", text)
-                .map(each ->
-                        new ServiceHealth.Fault(CheckResult.of(CheckResult.Kind.TASKS, "", false, each), 0, 0, true))
+                .map(each -> new ServiceHealth.Fault(CheckResult.of(CheckResult.Kind.TASKS, "", false, each), 0, 0))
                 .toList();
         assertThat(problems(SwarmState.HAS_LEADER, null, 0, new ServiceHealth(2, faults)))
                 .isEqualTo(problem);

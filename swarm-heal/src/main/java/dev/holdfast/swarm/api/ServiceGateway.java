@@ -71,12 +71,6 @@ public interface ServiceGateway extends AutoCloseable {
     /** Replaces every task of a service, following its update settings; only a manager with a leader can. */
     ApiReply<String> refresh(String serviceId);
 
-    /** Stops the container of a task on this engine, with the task's own signal and grace period. The Swarm then starts another. */
-    ApiReply<String> stop(String containerId);
-
-    /** Why replacing a task of the service could do harm; empty if its settings show no risk. */
-    ApiReply<String> restartRisk(String serviceId);
-
     /** Why a restart of this engine could do harm to what runs on it; empty if there is no known risk. */
     default ApiReply<String> engineRestartRisk() {
         return new ApiReply.Ok<>("");
@@ -97,10 +91,8 @@ public interface ServiceGateway extends AutoCloseable {
         return new ApiReply.Ok<>("");
     }
 
-    /** The part of {@link #restartRisk} that concerns its volumes. */
-    default ApiReply<String> dataRisk(String serviceId) {
-        return restartRisk(serviceId);
-    }
+    /** Why a new task of the service could lack its data; empty if there is no known risk. */
+    ApiReply<String> dataRisk(String serviceId);
 
     @Override
     default void close() {}

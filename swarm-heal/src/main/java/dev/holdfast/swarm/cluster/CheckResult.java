@@ -6,8 +6,7 @@ import java.util.stream.Stream;
  * The result of one check from a client's view.
  *
  * @param subject the id of the service, the node, or a container outside of services
- * @param target {@code node-id:port} for {@link Kind#PORT} and {@link Kind#MESH}, the container id for
- *     {@link Kind#LOCAL_TASK}, else the same as the subject
+ * @param target {@code node-id:port} for {@link Kind#PORT}, else the same as the subject
  * @param good whether it passed
  * @param text a description for users
  */
@@ -26,10 +25,8 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
         TASKS,
         /** Whether this node's overlay network answers. Without it no name resolves and no task starts. */
         NETWORK,
-        /** Whether a published port answers on a node that runs a task. Also used for a mesh port that answers nowhere, or only sometimes. */
+        /** Whether a published port answers on a node that should serve it. */
         PORT,
-        /** Whether an ingress port that answers on other nodes also answers on this one. It passes only on a node without a task of the service. */
-        MESH,
         /** Whether this node's load balancers reach the tasks on other nodes. After a force they don't. */
         LOAD_BALANCER,
         /** Whether a local container works: it is not paused, is on its networks, and resolves a name. */
@@ -42,10 +39,6 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
         OWN_GOSSIP,
         /** Whether a local container reaches the tasks' own addresses. */
         ADDRESS,
-        /**
-         * Whether a local task answers a local container that reaches other tasks. No firewall between hosts is involved.
-         */
-        LOCAL_TASK,
         /** Names what could not be checked. It is no fault, so it counts as good. */
         NOT_CHECKED
     }
@@ -65,6 +58,6 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
 
     /** {@return a key that identifies the check across rounds} */
     public String key() {
-        return kind + " " + subject + (kind == Kind.PORT || kind == Kind.MESH ? " " + target : "");
+        return kind + " " + subject + (kind == Kind.PORT ? " " + target : "");
     }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.cluster;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
@@ -28,8 +27,7 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
 
     public static final KnownManagers NONE = new KnownManagers("", null, List.of());
 
-    /** The file format; unknown values are omitted. */
-    @JsonInclude(JsonInclude.Include.NON_NULL)
+    /** The file format. */
     private record Content(
             String at, String nodeId, @Nullable ClusterFacts cluster, List<Entry> managers) {
         private Content {
@@ -38,7 +36,6 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
         }
     }
 
-    @JsonInclude(JsonInclude.Include.NON_NULL)
     private record Entry(
             String id, String hostname, @Nullable String endpoint) {}
 
@@ -69,11 +66,7 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
      * @throws IOException if it cannot be read or is invalid
      */
     public static KnownManagers read(StateFolder store, String name) throws IOException {
-        Content content = store.load(
-                name,
-                Content.class,
-                DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
-                DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
+        Content content = store.load(name, Content.class, DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
         if (content == null) {
             return NONE;
         }

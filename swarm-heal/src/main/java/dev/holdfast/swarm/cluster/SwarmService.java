@@ -12,7 +12,7 @@ import java.util.Map;
  * @param ports the published ports
  * @param version grows with each change of the service
  * @param changing whether an update is under way, or has stopped half-way
- * @param refreshed whether within the last hour its tasks were restarted and nothing else was changed
+ * @param localData whether it mounts data that other hosts do not have
  * @param oneShot whether its restart policy is {@code none}, so that no leader replaces a task that has ended
  */
 public record SwarmService(
@@ -23,7 +23,7 @@ public record SwarmService(
         List<PublishedPort> ports,
         long version,
         boolean changing,
-        boolean refreshed,
+        boolean localData,
         boolean oneShot) {
 
     /** The replica count that marks a global service. */

@@ -255,16 +255,6 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<String> stop(String containerId) {
-        return api.command("POST", "/containers/" + containerId + "/stop", null);
-    }
-
-    @Override
-    public ApiReply<String> restartRisk(String serviceId) {
-        return RestartRisk.ofRestart(api, serviceId);
-    }
-
-    @Override
     public ApiReply<String> engineRestartRisk() {
         return standaloneRisk().then(risk -> risk.isEmpty() ? RestartRisk.ofTasks(api) : new ApiReply.Ok<>(risk));
     }
@@ -322,19 +312,8 @@ public final class DockerServiceGateway implements ServiceGateway {
                 ports,
                 service.path("Version").path("Index").asLong(),
                 !update.isEmpty() && !update.endsWith("completed"),
-                isRefreshed(service),
+                RestartRisk.hasLocalData(spec),
                 text(spec.at("/TaskTemplate/RestartPolicy"), "Condition").equals("none"));
-    }
-
-    /** Detects a refresh by anybody within the last hour, so that agents do not repeat it. */
-    private static boolean isRefreshed(JsonNode service) {
-        return instant(text(service, "UpdatedAt")).isAfter(Instant.now().minus(Duration.ofHours(1)))
-                && service.path("PreviousSpec").path("TaskTemplate") instanceof ObjectNode before
-                && service.path("Spec").path("TaskTemplate") instanceof ObjectNode now
-                && now.path("ForceUpdate").asLong() > before.path("ForceUpdate").asLong()
-                && now.deepCopy()
-                        .without("ForceUpdate")
-                        .equals(before.deepCopy().without("ForceUpdate"));
     }
 
     static int replicas(JsonNode mode) {

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,11 +28,11 @@ final class RestartRisk {
     private static final String LIVE_RESTORE =
             "the engine would not start again, because live-restore does not work with a Swarm";
 
-    private RestartRisk() {}
+    /** What every host has of its own: sockets, devices, the kernel's files and the time zone. Disks are mounted in /run/media. */
+    private static final Pattern NO_DATA =
+            Pattern.compile(".*\\.sock(et)?|/(dev|proc|sys|(var/)?run(?!/media))(/.*)?|/etc/(localtime|timezone)");
 
-    static ApiReply<String> ofRestart(DockerApi api, String serviceId) {
-        return withImage(api, serviceId, RestartRisk::riskOf);
-    }
+    private RestartRisk() {}
 
     /** The risk of an engine restart for the tasks on it. */
     static ApiReply<String> ofTasks(DockerApi api) {
@@ -208,14 +209,32 @@ final class RestartRisk {
                         .valueStream()
                         .anyMatch(rule -> rule.asText().matches("\\s*node\\.(id|hostname)\\s*==.*"));
         // A volume without a name, or named after the task, belongs to one container, also on the same host.
-        boolean losesData = task.path("ContainerSpec")
-                .path("Mounts")
-                .valueStream()
-                .filter(mount -> !text(mount, "Type").equals("tmpfs"))
-                // A missing folder keeps a task from starting. A missing volume is created, empty.
-                .filter(mount -> !(mount.path("ReadOnly").asBoolean()
-                        && text(mount, "Type").equals("bind")))
+        boolean losesData = localMounts(spec)
                 .anyMatch(mount -> !pinned || text(mount, "Source").matches("|.*\\.Task\\.(ID|Name).*"));
         return losesData ? "a new task may start without the data of its volumes" : "";
+    }
+
+    /** {@return whether a task on another host would find one of the service's mounts empty} */
+    static boolean hasLocalData(JsonNode spec) {
+        return localMounts(spec).findAny().isPresent();
+    }
+
+    private static Stream<JsonNode> localMounts(JsonNode spec) {
+        boolean movable = Stream.of("/Labels", "/TaskTemplate/ContainerSpec/Labels")
+                .anyMatch(labels -> text(spec.at(labels), "holdfast.data").equals("movable"));
+        return spec.at("/TaskTemplate/ContainerSpec/Mounts").valueStream().filter(mount -> !movable && isLocal(mount));
+    }
+
+    private static boolean isLocal(JsonNode mount) {
+        JsonNode driver = mount.at("/VolumeOptions/DriverConfig");
+        return switch (text(mount, "Type")) {
+            case "tmpfs", "image", "cluster" -> false;
+            // A missing folder keeps a task from starting. A missing volume is created, empty.
+            case "bind" ->
+                !mount.path("ReadOnly").asBoolean()
+                        && !NO_DATA.matcher(text(mount, "Source")).matches();
+            // A plug-in may keep its volumes on the host too, so only these file systems are known to be safe.
+            default -> !text(driver.path("Options"), "type").matches("nfs4?|cifs|smb3|ceph|tmpfs");
+        };
     }
 }

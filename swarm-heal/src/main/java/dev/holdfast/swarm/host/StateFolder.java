@@ -130,12 +130,12 @@ public interface StateFolder {
         return (line + "\n" + checksum(line) + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
-    /** {@return the first line, after verifying its checksum} Files of older agents have one line and no checksum. */
+    /** {@return the first line, after verifying its checksum} */
     private String verifiedLine(String name, byte[] content) throws IOException {
         String all = new String(content, StandardCharsets.UTF_8);
         int end = all.indexOf('\n');
         String line = end < 0 ? all : all.substring(0, end);
-        if (end >= 0 && !Arrays.equals(content, withChecksum(line))) {
+        if (!Arrays.equals(content, withChecksum(line))) {
             throw new IOException(pathOf(name) + " is damaged: the checksum is wrong");
         }
         return line;

@@ -218,8 +218,7 @@ public final class Journal {
             String id = line.path("id").asText("");
             String result = line.path("result").asText("");
             ForceResult ended = LabelledEnum.parse(ForceResult.class, result);
-            // The first version recorded only forces, and did not name the action.
-            boolean wanted = line.path("action").asText(Action.FORCE.label()).equals(action.label());
+            boolean wanted = line.path("action").asText().equals(action.label());
             Duration age = age(line);
             if (result.equals("cancelled")) {
                 entries.remove(id);

@@ -93,18 +93,9 @@ final class RejoinKeeper implements Keeper {
     private void load(long nowNanos) throws IOException {
         if (!loaded) {
             own = Objects.requireNonNullElse(
-                    folder.load(
-                            OwnNode.FILE,
-                            OwnNode.class,
-                            // An older agent did not write all of it.
-                            DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
-                            DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES),
+                    folder.load(OwnNode.FILE, OwnNode.class, DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES),
                     OwnNode.FRESH);
-            pending = folder.load(
-                    PendingJoin.FILE,
-                    PendingJoin.class,
-                    DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
-                    DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
+            pending = folder.load(PendingJoin.FILE, PendingJoin.class);
             deadlineNanos = nowNanos + LEAVE_OR_JOIN_TIMEOUT.toNanos();
             leftNanos = nowNanos;
             demotionExpectedUntil = nowNanos;
@@ -428,14 +419,6 @@ final class RejoinKeeper implements Keeper {
             String clusterId, String formerNodeId, String address, int port, long epoch, List<Attachment> attachments) {
 
         static final String FILE = "rejoin.json";
-
-        /** Rejects a file with missing fields. An older agent wrote no attachments. */
-        PendingJoin {
-            Objects.requireNonNull(clusterId);
-            Objects.requireNonNull(formerNodeId);
-            Objects.requireNonNull(address);
-            attachments = Objects.requireNonNullElse(attachments, List.of());
-        }
 
         PendingJoin with(List<Attachment> others) {
             return new PendingJoin(clusterId, formerNodeId, address, port, epoch, others);

@@ -270,8 +270,7 @@ final class RejoinPolicy {
      * @param port its raft port, 1 to 65535
      * @param manager whether it was a manager, as a leader last reported
      * @param epoch the epoch of its copy of the cluster, see {@link dev.holdfast.swarm.peer.StateVersion#epoch()}
-     * @param trustRoot the certificate of the cluster's CA, PEM; null if it is not known, as in a file that an older agent
-     *     wrote
+     * @param trustRoot the certificate of the cluster's CA, PEM; null if it is not known
      * @param availability as a leader last reported; null if it is not known
      */
     record OwnNode(

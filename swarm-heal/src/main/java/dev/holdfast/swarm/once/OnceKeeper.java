@@ -68,13 +68,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
      * Saved state, for an agent that starts without a leader or while the engine hangs.
      *
      * @param until the freeze deadline at the last clean shutdown; otherwise 0
-     * @param manager whether the last answer came from this host's own engine; null in the file of an older agent
+     * @param manager whether the last answer came from this host's own engine
      */
-    private record Known(
-            Set<String> services,
-            List<TaskContainer> guarded,
-            long until,
-            @Nullable Boolean manager) {}
+    private record Known(Set<String> services, List<TaskContainer> guarded, long until, boolean manager) {}
 
     /** The state of a task that must not run twice. */
     public enum State implements LabelledEnum {
@@ -173,7 +169,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         this.saved = Objects.requireNonNullElse(
                 folder.loadOrNull(FILE, Known.class), new Known(Set.of(), List.of(), 0, false));
         this.running = saved.guarded();
-        this.manager = Boolean.TRUE.equals(saved.manager());
+        this.manager = saved.manager();
         this.answered = manager || !saved.guarded().isEmpty();
         long now = clock.sinceBoot().toMillis();
         this.policy = new OncePolicy(saved.services(), saved.until(), now);

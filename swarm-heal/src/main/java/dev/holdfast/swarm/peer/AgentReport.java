@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaderId the node id of the leader it sees, empty without one
  * @param lineage how new its copy of the cluster is
  * @param everInSwarm whether it has ever seen its engine in a Swarm, also before a restart
- * @param observes whether it only says what it would do; null from an older agent, which does not say
+ * @param observes whether it only says what it would do
  * @param runningServices the ids of the services that have a container on its host; null if not reported, e.g. by a manager with a leader
  */
 public record AgentReport(
@@ -31,7 +31,7 @@ public record AgentReport(
         String leaderId,
         StateVersion lineage,
         boolean everInSwarm,
-        @Nullable Boolean observes,
+        boolean observes,
         @Nullable Set<String> runningServices) {
 
     /** A host with more services does not list them. */
@@ -48,6 +48,6 @@ public record AgentReport(
 
     /** {@return whether it may heal because it holds a virtual address} */
     public boolean mayHeal() {
-        return master && (observes == null || !observes);
+        return master && !observes;
     }
 }

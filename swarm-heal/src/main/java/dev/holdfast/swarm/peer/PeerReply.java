@@ -2,7 +2,6 @@ package dev.holdfast.swarm.peer;
 
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Secret;
-import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmObjects;
 import dev.holdfast.swarm.plan.Reason;
 import java.util.List;
@@ -48,9 +47,6 @@ public sealed interface PeerReply {
             managers = List.copyOf(managers);
         }
     }
-
-    /** The services and their running tasks. */
-    record Services(ServiceList list) implements PeerReply {}
 
     record Inventory(String clusterId, SwarmObjects inventory) implements PeerReply {}
 

@@ -41,9 +41,6 @@ public sealed interface PeerRequest {
     /** Asks for the Swarm's objects: answered with {@link PeerReply.Inventory}. */
     record Inventory() implements PeerRequest {}
 
-    /** A worker asks for the services and their tasks: answered with {@link PeerReply.Services}. */
-    record Services() implements PeerRequest {}
-
     /** Asks to check the services now. Answered with {@link PeerReply.Done} at once; the result appears in the status. */
     record CheckServices() implements PeerRequest {}
 

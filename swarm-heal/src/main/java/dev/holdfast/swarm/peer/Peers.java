@@ -111,11 +111,6 @@ public interface Peers {
          */
         List<AgentReport> ask(List<Manager> managers);
 
-        /** {@return whether another agent reports that it does not reach a node's gossip port} Takes about two seconds. */
-        default boolean reportsBlockedGossip() {
-            return false;
-        }
-
         /** {@return why a manager is expected back, if its agent announced its stop over HTTP; otherwise null} */
         default @Nullable String expectedBack(Manager manager, long lostNanos) {
             return null;

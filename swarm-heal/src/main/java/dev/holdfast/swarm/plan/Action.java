@@ -10,7 +10,7 @@ public enum Action implements LabelledEnum {
     FORCE,
     /** The overlay network of this node, which a force has left dead, is started again. */
     REVIVE_NETWORK,
-    /** Connections between this engine and another are reset, so that they are opened again. */
+    /** Stalled connections to a manager are reset, so that they are opened again. */
     RECONNECT,
     /** A VXLAN link that the engine left behind is deleted. */
     REMOVE_LINK,
@@ -18,10 +18,6 @@ public enum Action implements LabelledEnum {
     START_SERVICE,
     /** A container outside of services, which a restart of the engine has left stopped, is started again. */
     START_CONTAINER,
-    /** One task on this host is stopped, and the Swarm replaces it. */
-    RESTART_TASK,
-    /** The Swarm replaces the tasks of a service, one after the other. */
-    REFRESH_SERVICE,
     /** The engine of this host is restarted. */
     RESTART_ENGINE,
     /** This node leaves its Swarm. */

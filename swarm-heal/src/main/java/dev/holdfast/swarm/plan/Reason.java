@@ -108,8 +108,7 @@ public enum Reason implements LabelledEnum {
 
     /** Changes take a while to reach all engines. */
     SETTLING("a service runs but is unreachable; it may still recover"),
-    /** A check that used to pass fails while the tasks run. */
-    NOT_REACHED("a service runs, and clients do not reach it"),
+    OVERLAY_SPLIT("after a force, this engine and the managers that returned have not found each other's gossip"),
     STALE_LOAD_BALANCER("after a force, this engine's load balancers reach no task on another node until it restarts"),
     GOSSIP_DEAD("the engine was too slow to leave the gossip, and finds no name and no other node until it restarts"),
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
@@ -117,9 +116,8 @@ public enum Reason implements LabelledEnum {
     CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
     STALE_VXLAN("the engine left a VXLAN link behind, so no task here can join that overlay network"),
 
-    RESTART_UNSAFE("a service is not reached, but restarting its tasks could do harm; check it"),
-    CURED_LATELY("the same fix was tried within the last hour and did not last; check the service"),
-    /** The check never passed from here, or the last fix did not help. */
+    RESTART_UNSAFE("a service is not reached, but restarting the engine could do harm; check it"),
+    /** A firewall explains the fault, or the one restart was tried. */
     NO_CURE(
             "a service runs and is not reached, and the agent has no safe cure; check firewalls between the hosts (TCP and UDP 7946, UDP 4789), then try to restart Docker on one host"),
 

@@ -64,7 +64,7 @@ public final class GossipCheck {
                     seen.nodeId(),
                     false,
                     "the overlay network is split: this node does not gossip with " + names
-                            + "; a restart of Docker on one manager joins the parts"));
+                            + "; a restart of Docker on one manager joins the parts: systemctl restart docker"));
         }
         if (unknown > 0) {
             return List.of(CheckResult.notChecked(

@@ -82,12 +82,8 @@ final class InContainerCheck {
 
     private static final Pattern ADDRESS = Pattern.compile("(?<![\\d.])(?!127\\.)\\d{1,3}(?:\\.\\d{1,3}){3}(?![\\d.])");
 
-    /** A container here, and its address on each of its networks, by the network's id. */
-    private record LocalTask(TaskContainer container, Map<String, String> addresses) {
-        Set<String> networks() {
-            return addresses.keySet();
-        }
-    }
+    /** A container here, and the ids of its overlay networks. */
+    private record LocalTask(TaskContainer container, Set<String> networks) {}
 
     /**
      * The output of the script in one container.
@@ -126,25 +122,16 @@ final class InContainerCheck {
                 .collect(Collectors.toMap(SwarmTask::id, SwarmTask::addresses, (one, _) -> one));
         List<LocalTask> localTasks = running.stream()
                 .filter(container -> !container.paused())
-                .map(container -> new LocalTask(container, addresses.getOrDefault(container.taskId(), Map.of())))
+                .map(container -> new LocalTask(
+                        container,
+                        addresses.getOrDefault(container.taskId(), Map.of()).keySet()))
                 .sorted(Comparator.comparing(localTask -> localTask.container().container()))
                 .toList();
         List<CheckResult> checks = new ArrayList<>();
-        // The kernel still accepts connections and answers pings for a paused container.
-        running.stream()
-                .filter(TaskContainer::paused)
-                .map(task -> CheckResult.of(
-                        CheckResult.Kind.CONTAINER,
-                        task.serviceId(),
-                        false,
-                        "a task of %s is paused; docker unpause %.12s resumes it"
-                                .formatted(task.service(), task.container())))
-                .forEach(checks::add);
         Set<String> asked = new HashSet<>();
-        Set<String> done = new HashSet<>();
         int failures = 0;
         for (LocalTask localTask : localTasks) {
-            if (done.containsAll(localTask.networks()) || failures >= MAX_FAILURES) {
+            if (asked.containsAll(localTask.networks()) || failures >= MAX_FAILURES) {
                 continue;
             }
             List<String> arguments = scriptArguments(localTask, services, tasks);
@@ -157,16 +144,6 @@ final class InContainerCheck {
             asked.addAll(localTask.networks());
             checks.addAll(evaluate(localTask.container(), localTask.networks(), services, tasks, answer));
             checks.addAll(skippedChecks(localTask, services, tasks, answer));
-            for (String network : localTask.networks()) {
-                if (reachesAnother(localTask, network, tasks, answer)) {
-                    checks.addAll(checkLocalTasks(localTask, network, localTasks, answer));
-                    done.add(network);
-                } else if (answer.silent().isEmpty()) {
-                    done.add(network);
-                }
-            }
-            // A container that reaches nobody may be broken itself, so try the next one.
-            failures += done.containsAll(localTask.networks()) ? 0 : 5;
         }
         if (localTasks.stream().anyMatch(localTask -> !asked.containsAll(localTask.networks()))) {
             checks.add(CheckResult.notChecked(NOT_TRIED));
@@ -196,7 +173,9 @@ final class InContainerCheck {
         if (!unresolved.isEmpty()) {
             checks.add(CheckResult.notChecked("names of " + String.join(", ", unresolved) + from + limit));
         }
-        List<String> unconnected = answer.names().keySet().stream()
+        List<String> unconnected = services.stream()
+                .map(SwarmService::name)
+                .filter(answer.names()::containsKey)
                 .filter(name -> answer.untried().contains("@" + name) && !unpinged.contains(name))
                 .sorted()
                 .toList();
@@ -207,33 +186,6 @@ final class InContainerCheck {
         if (!unpinged.isEmpty()) {
             String why = answer.addresses().isEmpty() ? " (it has no working ping, or time ran out)" : limit;
             checks.add(CheckResult.notChecked("tasks of " + String.join(", ", unpinged) + from + why));
-        }
-        return checks;
-    }
-
-    private static boolean reachesAnother(LocalTask asked, String network, List<SwarmTask> tasks, Answer answer) {
-        return tasks.stream()
-                .filter(task ->
-                        task.isRunning() && !task.id().equals(asked.container().taskId()))
-                .map(task -> task.addresses().getOrDefault(network, ""))
-                .anyMatch(address ->
-                        answer.addresses().contains(address) && !answer.silent().contains(address));
-    }
-
-    private static List<CheckResult> checkLocalTasks(
-            LocalTask asked, String network, List<LocalTask> localTasks, Answer answer) {
-        List<CheckResult> checks = new ArrayList<>();
-        for (LocalTask local : localTasks) {
-            String address = local.addresses().getOrDefault(network, "");
-            if (answer.addresses().contains(address)) {
-                TaskContainer task = local.container();
-                boolean good = !answer.silent().contains(address);
-                String text = "task %s of %s on this host, asked in %s: %s"
-                        .formatted(
-                                address, task.service(), asked.container().service(), good ? "reached" : "no answer");
-                checks.add(
-                        new CheckResult(CheckResult.Kind.LOCAL_TASK, task.serviceId(), task.container(), good, text));
-            }
         }
         return checks;
     }
@@ -343,7 +295,7 @@ final class InContainerCheck {
             boolean found =
                     !answer.plainNames().getOrDefault(service.name(), listed).isEmpty();
             String verdict = !correct
-                    ? "leads to " + listed + ", while its tasks have "
+                    ? "leads to " + listed.stream().limit(MAX_TARGETS).toList() + ", while its tasks have "
                             + wanted.stream()
                                     .filter(each -> !Collections.disjoint(each, listed))
                                     .findFirst()
@@ -353,7 +305,10 @@ final class InContainerCheck {
                     CheckResult.Kind.NAME,
                     service.id(),
                     correct && found,
-                    "name " + service.name() + from + ": " + verdict));
+                    "name " + service.name() + from + ": " + verdict
+                            + (correct && found
+                                    ? ""
+                                    : "; if that lasts: docker service update --force " + service.name())));
             String fault =
                     unreached(wanted, answer, correct && found && answer.lossy().contains(service.name()));
             if (!fault.isEmpty() || wanted.stream().allMatch(answer.addresses()::containsAll)) {

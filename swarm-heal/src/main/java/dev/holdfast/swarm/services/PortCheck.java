@@ -6,7 +6,6 @@ import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.ArrayList;
@@ -18,7 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Connects to every published port on every node that should answer there. A worker tries only its own ingress ports. */
+/** Connects to every published port on every node that should answer there. */
 final class PortCheck {
 
     /**
@@ -58,8 +57,6 @@ final class PortCheck {
         }
     }
 
-    private record Result(Target target, Outcome outcome) {}
-
     private PortCheck() {}
 
     static List<CheckResult> run(
@@ -69,17 +66,16 @@ final class PortCheck {
             ManagerProbe probe,
             Executor executor) {
         List<CheckResult> checks = new ArrayList<>();
-        List<CompletableFuture<Result>> asked = new ArrayList<>();
+        List<CompletableFuture<CheckResult>> asked = new ArrayList<>();
         for (Target target : targets(seen, services, tasks)) {
             if (target.port().ingress() && target.host().contains(":")) {
                 checks.add(CheckResult.notChecked(target.name() + ", because the ingress mesh has no IPv6"));
             } else if (target.port().protocol().equals("tcp")) {
                 asked.add(CompletableFuture.supplyAsync(() -> connect(target, seen.nodeId(), probe), executor)
-                        .handle((outcome, _) -> new Result(target, outcome == null ? Outcome.SILENT : outcome)));
+                        .handle((outcome, _) -> evaluate(target, outcome == null ? Outcome.SILENT : outcome)));
             }
         }
-        List<Result> results = asked.stream().map(CompletableFuture::join).toList();
-        results.forEach(result -> checks.add(evaluate(result, results)));
+        asked.forEach(result -> checks.add(result.join()));
         for (SwarmService service : services) {
             service.ports().stream()
                     .filter(port -> service.wantsTasks() && !port.protocol().equals("tcp"))
@@ -133,11 +129,6 @@ final class PortCheck {
                     .map(SwarmTask::nodeId)
                     .toList();
             for (SwarmService.PublishedPort port : service.ports()) {
-                // A worker's list has only the ingress ports of services that run.
-                if (seen.state() == SwarmState.WORKER && !seen.nodeAddress().isEmpty()) {
-
-                    targets.add(new Target(service, port, seen.nodeId(), "this worker", seen.nodeAddress(), runsOn));
-                }
                 for (SwarmNode node : seen.nodes()) {
 
                     boolean serves = port.ingress() ? !runsOn.isEmpty() : runsOn.contains(node.id());
@@ -162,30 +153,18 @@ final class PortCheck {
         if (probe.endsHere(endpoint)) {
             return Outcome.ENDS_HERE;
         }
-        // A worker's list lacks the tasks that are only on the ingress network.
-        int tasks = Math.max(target.runsOn().size(), target.service().replicas());
-        return IntStream.range(0, Math.clamp(tasks, 1, MORE_MESH_TRIES)).allMatch(_ -> probe.answers(endpoint))
+        return IntStream.range(0, Math.clamp(target.runsOn().size(), 1, MORE_MESH_TRIES))
+                        .allMatch(_ -> probe.answers(endpoint))
                 ? Outcome.ACCEPTS
                 : Outcome.LOSSY;
     }
 
-    private static CheckResult evaluate(Result result, List<Result> all) {
-        Target target = result.target();
-        boolean showsMesh = switch (result.outcome()) {
-            // A task on that node can answer without the mesh.
-            case ACCEPTS -> !target.runsOn().contains(target.nodeId());
-            // If the port answers nowhere, the mesh is not the cause.
-            case SILENT ->
-                all.stream()
-                        .anyMatch(other -> other.outcome() != Outcome.SILENT
-                                && other.target().port().equals(target.port()));
-            case LOSSY, ENDS_HERE -> false;
-        };
+    private static CheckResult evaluate(Target target, Outcome outcome) {
         return new CheckResult(
-                target.port().ingress() && showsMesh ? CheckResult.Kind.MESH : CheckResult.Kind.PORT,
+                CheckResult.Kind.PORT,
                 target.service().id(),
                 target.nodeId() + ":" + target.port().port(),
-                result.outcome() == Outcome.ACCEPTS,
-                target.name() + ": " + result.outcome().text);
+                outcome == Outcome.ACCEPTS,
+                target.name() + ": " + outcome.text);
     }
 }

@@ -8,8 +8,8 @@ import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,19 +26,16 @@ import java.util.stream.Collectors;
 
 /**
  * Checks the services as a client on this host: every published port on every node that should answer there, and names
- * from inside of containers. A worker tries only its own ingress ports.
+ * from inside of containers. Needs a manager with a leader.
  */
 public final class ServiceCheck {
-
-    /** The prefix of the text of a gossip port check. */
-    public static final String OVERLAY_OF = "overlay network of ";
 
     /** Added to the text of a service that publishes a port, but whose tasks have completed or fit on no node. */
     static final String PORT_DEAD = ", so its port is dead";
 
     /** Follows the name of a node that is listed as down, but accepts connections. */
     static final String UP_BUT_UNHEARD =
-            " is up, but the leader does not hear its engine; its old tasks may still get traffic";
+            " is up, but the leader does not hear its engine; its old tasks may still get traffic. If that lasts, run there: systemctl restart docker";
 
     private static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);
 
@@ -48,7 +45,7 @@ public final class ServiceCheck {
     private ServiceCheck() {}
 
     /**
-     * Runs all checks once; takes a few seconds, up to half a minute if names are not found. Leaves nothing behind.
+     * Runs the checks that enter no container; takes a few seconds.
      *
      * @param seen the latest poll of the Swarm
      * @param probe connects to a port
@@ -64,8 +61,7 @@ public final class ServiceCheck {
         List<CheckResult> ports = PortCheck.run(seen, services, tasks, probe, executor);
         checks.addAll(gossip.join());
         checks.addAll(ports);
-        if (seen.state() == SwarmState.HAS_LEADER
-                && usesOverlay(services, tasks)
+        if (usesOverlay(services, tasks)
                 && gateway.gossipPeers() instanceof ApiReply.Ok<Set<String>>(Set<String> peers)) {
             Set<String> blocked = gossip.join().stream()
                     .filter(check -> !check.good())
@@ -78,7 +74,7 @@ public final class ServiceCheck {
                                 CheckResult.Kind.OWN_GOSSIP,
                                 seen.nodeId(),
                                 false,
-                                "this engine has no gossip, so it finds no name and no other node; a restart of Docker on this node ends that"));
+                                "this engine has no gossip, so it finds no name and no other node; systemctl restart docker on this node ends that"));
             }
         }
         checks.addAll(downButGossiping(seen, probe, executor));
@@ -88,9 +84,33 @@ public final class ServiceCheck {
                             + " So a service that a force stops is not started again;"
                             + " lower --task-history-limit, and restart the agent"));
         }
-        checks.addAll(InContainerCheck.run(gateway, services, tasks));
+        checks.addAll(paused(gateway));
         checks.addAll(gateway.checkStandalone());
         return checks;
+    }
+
+    /**
+     * Resolves names and pings tasks from inside local containers; takes up to half a minute. Only for {@code holdfast test} and right after a force.
+     * A container can say anything, so the results are shown and decide nothing.
+     */
+    public static List<CheckResult> insideContainers(ServiceGateway gateway, SwarmSnapshot seen, ServiceList list) {
+        return InContainerCheck.run(
+                gateway, list.services(), SwarmTask.markUnknownOnUnreadyNodes(list.tasks(), seen.nodes()));
+    }
+
+    /** The kernel still accepts connections and answers pings for a paused container. */
+    static List<CheckResult> paused(ServiceGateway gateway) {
+        return gateway.containers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running)
+                ? running.stream()
+                        .filter(TaskContainer::paused)
+                        .map(task -> CheckResult.of(
+                                CheckResult.Kind.CONTAINER,
+                                task.serviceId(),
+                                false,
+                                "a task of %s is paused; docker unpause %.12s resumes it"
+                                        .formatted(task.service(), task.container())))
+                        .toList()
+                : List.of();
     }
 
     private static boolean usesOverlay(List<SwarmService> services, List<SwarmTask> tasks) {
@@ -101,12 +121,9 @@ public final class ServiceCheck {
                         .anyMatch(SwarmService.PublishedPort::ingress);
     }
 
-    /** One check for the gossip port of each ready node. A worker knows only its own. */
+    /** One check for the gossip port of each ready node. */
     private static List<CheckResult> gossipPorts(SwarmSnapshot seen, ManagerProbe probe, Executor executor) {
         List<CompletableFuture<CheckResult>> asked = new ArrayList<>();
-        if (seen.state() == SwarmState.WORKER && !seen.nodeAddress().isEmpty()) {
-            asked.add(gossipPort(seen, seen.nodeId(), "this worker", seen.nodeAddress(), probe, executor));
-        }
         seen.nodes().stream()
                 .filter(node -> node.isReady() && !node.hostAddress().isEmpty())
                 .forEach(node ->
@@ -124,7 +141,13 @@ public final class ServiceCheck {
                         own ? CheckResult.Kind.NETWORK : CheckResult.Kind.OVERLAY,
                         nodeId,
                         good,
-                        OVERLAY_OF + name + (good ? ": accepts connections" : ": does not answer")));
+                        "overlay network of " + name
+                                + (good
+                                        ? ": accepts connections"
+                                        : ": does not answer"
+                                                + (own
+                                                        ? "; systemctl restart docker ends that"
+                                                        : "; open port 7946, TCP and UDP"))));
     }
 
     /** One failed check for each node that has lost only its managers. Its old tasks stay in the names of their services. */
@@ -264,7 +287,7 @@ public final class ServiceCheck {
                         && Set.of("running", "unknown", "shutdown", "orphaned").contains(later.state()));
     }
 
-    /** Also counts the tasks that Swarm has given up: those that healing or a reboot stopped, and the last ones if their hosts are lost. */
+    /** Also counts the tasks that Swarm has given up: those that healing stopped, and the last ones if their hosts are lost. */
     private static long wantedByGlobal(List<SwarmTask> own, long scheduled) {
         return scheduled
                 + own.stream()

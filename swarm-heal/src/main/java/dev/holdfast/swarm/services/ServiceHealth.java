@@ -3,7 +3,6 @@ package dev.holdfast.swarm.services;
 import dev.holdfast.swarm.cluster.CheckResult;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param services how many should have tasks
  * @param faults the failed checks
- * @param readyNodes the ids of the nodes that the leader hears
  * @param notChecked what the last round of checks had to leave out, and why
  * @param portsElsewhere the ports in host mode whose service could run here, but runs only on other nodes
  * @param checkedAt when that round ended; null before the first one
@@ -20,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 public record ServiceHealth(
         int services,
         List<Fault> faults,
-        Set<String> readyNodes,
         List<String> notChecked,
         List<String> portsElsewhere,
         @Nullable Instant checkedAt) {
@@ -30,19 +27,18 @@ public record ServiceHealth(
     /**
      * A check that failed.
      *
-     * @param sinceNanos since when it has failed, while nobody changed the service and no node came or went; on the
+     * @param sinceNanos since when it has failed, while nobody changed a service and no node came or went; on the
      *     healer's clock
      * @param seenNanos when it last failed, on the same clock
-     * @param worked whether it ever passed on this host; for the engine's network, false only after a restart that did not help
      */
-    public record Fault(CheckResult check, long sinceNanos, long seenNanos, boolean worked) {}
+    public record Fault(CheckResult check, long sinceNanos, long seenNanos) {}
 
     public ServiceHealth {
         faults = List.copyOf(faults);
     }
 
     public ServiceHealth(int services, List<Fault> faults) {
-        this(services, faults, Set.of(), List.of(), List.of(), null);
+        this(services, faults, List.of(), List.of(), null);
     }
 
     /** {@return whether anything was checked} */
@@ -60,7 +56,7 @@ public record ServiceHealth(
         return texts(CheckResult.Kind.NETWORK).isEmpty();
     }
 
-    private List<String> texts(CheckResult.Kind kind) {
+    List<String> texts(CheckResult.Kind kind) {
         return faults.stream()
                 .map(Fault::check)
                 .filter(check -> check.kind() == kind)

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.services;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
@@ -17,15 +16,14 @@ import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,7 +32,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -72,9 +70,13 @@ public final class ServiceWatcher {
     /** Check interval without events. A short partition can go unnoticed and still break names and networks. */
     private static final Duration ROUTINE_INTERVAL = Duration.ofMinutes(10);
 
-    private static final String NETWORK_DEAD = "the overlay network of this node is dead: nothing listens on port 7946";
+    /** For this long after its own force, the agent also checks from inside containers. */
+    private static final Duration AFTER_FORCE = Duration.ofMinutes(3);
 
-    private static final String NOT_YET = "not checked yet: names and ports, since the last change";
+    private static final String NETWORK_DEAD =
+            "the overlay network of this node is dead: nothing listens on port 7946; while the Swarm has a leader, systemctl restart docker ends that";
+
+    private static final String NOT_YET = "not checked yet: ports and networks, since the last change";
     /** Checked at every poll. The Swarm itself handles missing tasks and nodes. */
     private static final Set<CheckResult.Kind> CHECKED_EVERY_POLL =
             Set.of(CheckResult.Kind.TASKS, CheckResult.Kind.NODE, CheckResult.Kind.NETWORK);
@@ -98,7 +100,9 @@ public final class ServiceWatcher {
     /** Since when the leader has not heard each node, by id. */
     private final Map<String, Long> lostSinceNanos = new HashMap<>();
 
-    private final FaultTracker tracker;
+    /** The failed checks, by {@link CheckResult#key}. */
+    private final Map<String, ServiceHealth.Fault> faults = new LinkedHashMap<>();
+
     private final StoppedTasks stopped;
     private final StaleLoadBalancers loadBalancers;
     private List<SwarmService> toStart = List.of();
@@ -118,13 +122,13 @@ public final class ServiceWatcher {
     private Map<String, Set<String>> eligible = Map.of();
     private @Nullable Instant checkedAt;
     private long checkedNanos;
-    private boolean confirming;
+    private @Nullable Long forcedNanos;
+    private Map<String, Long> versions = Map.of();
     private @Nullable Long networkDeadNanos;
     private @Nullable Long unlistedNanos;
     private final AtomicBoolean requested = new AtomicBoolean();
-    private volatile @Nullable Long refreshedNanos;
+    private @Nullable Long refreshedNanos;
     private volatile @Nullable ServiceHealth health;
-    private volatile @Nullable ServiceList forWorkers;
 
     /**
      * Loads the state of an earlier run.
@@ -145,14 +149,9 @@ public final class ServiceWatcher {
         this.folder = folder;
         this.clock = clock;
         this.executor = executor;
-        this.tracker = new FaultTracker(folder);
         this.stopped = new StoppedTasks(folder);
         this.loadBalancers = new StaleLoadBalancers(folder);
-        this.map = folder.loadOrNull(
-                FILE,
-                TaskMap.class,
-                DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
-                DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
+        this.map = folder.loadOrNull(FILE, TaskMap.class);
     }
 
     /** Handles a poll. With a leader it reads the services periodically, and checks them as a client after an event. */
@@ -169,36 +168,31 @@ public final class ServiceWatcher {
         if (refreshed != null && now - refreshed < EVERY.toNanos() && !isRequestDue(now) && !hasNewDrain(seen)) {
             return;
         }
-        ServiceList list = worker
-                ? ServiceListReader.ask(peers, seen)
-                : ServiceListReader.read(gateway, seen, stopped, clock.now());
-        forWorkers = worker || list == null ? null : ServiceListReader.forWorkers(list);
+        if (worker) {
+            forget();
+            refreshedNanos = now;
+            health = checkOnlyNetwork(seen, now);
+            return;
+        }
+        ServiceList list = ServiceListReader.read(gateway, seen, stopped, clock.now());
         if (list == null) {
-            if (worker) {
-                forget();
-                refreshedNanos = now;
-                health = checkOnlyNetwork(seen, now);
-            } else {
-                reportUnlisted(seen, now);
-            }
+            reportUnlisted(seen, now);
             return;
         }
         unlistedNanos = null;
         refreshedNanos = now;
         List<SwarmService> services = list.services();
-        toStart = worker ? List.of() : stopped.toStart(list);
-        if (!worker) {
-            lastSeenNanos.clear();
-            saveTaskMap(seen, services, list.tasks());
-            stopped.polled(seen, list.tasks(), ready.isEmpty(), peers.heardWithin(EVERY, now), clock.now());
-        }
+        toStart = stopped.toStart(list);
+        lastSeenNanos.clear();
+        saveTaskMap(seen, services, list.tasks());
         List<CheckResult> checks = new ArrayList<>(list.checks());
         checkNetwork(seen).ifPresent(checks::add);
         networkDeadNanos = null;
-        tracker.update(CHECKED_EVERY_POLL, checks, services, now);
+        updateFaults(CHECKED_EVERY_POLL, checks, now);
+        excuseUpdates(services, now);
         reportMissing(now);
         Set<String> before = missing;
-        missing = tracker.faults().stream()
+        missing = faults.values().stream()
                 .map(ServiceHealth.Fault::check)
                 .filter(check -> check.kind() == CheckResult.Kind.TASKS)
                 .map(CheckResult::subject)
@@ -208,30 +202,50 @@ public final class ServiceWatcher {
             rechecking = true;
             nextNanos = Math.max(nextNanos, now + SETTLE.toNanos());
         }
-        boolean asked = isRequestDue(now);
         runChecksIfDue(seen, list, now);
-        // A worker's list is some seconds old, so a check must fail twice there.
-        Map<Boolean, List<ServiceHealth.Fault>> confirmed = tracker.faults().stream()
-                .filter(fault -> !isHeardAgain(fault.check(), list))
-                .collect(Collectors.partitioningBy(fault ->
-                        !worker || CHECKED_EVERY_POLL.contains(fault.check().kind()) || tracker.isRepeated(fault)));
-        List<String> skipped = new ArrayList<>(notChecked);
-        List<ServiceHealth.Fault> unconfirmed = confirmed.getOrDefault(false, List.of());
-        unconfirmed.forEach(
-                fault -> skipped.add("not confirmed yet: " + fault.check().text()));
-        if (asked) {
-            // The caller waits for a new checkedAt. With unconfirmed faults it comes after a second round.
-            confirming = !confirming && !unconfirmed.isEmpty();
-            requested.compareAndSet(false, confirming);
-        }
-        ServiceHealth last = health;
         health = new ServiceHealth(
                 (int) services.stream().filter(SwarmService::wantsTasks).count(),
-                confirmed.getOrDefault(true, List.of()),
-                list.readyNodes(),
-                skipped,
+                faults.values().stream()
+                        .filter(fault -> !isHeardAgain(fault.check(), list))
+                        .toList(),
+                notChecked,
                 PortCheck.elsewhere(seen, list, eligible),
-                confirming && last != null ? last.checkedAt() : checkedAt);
+                checkedAt);
+    }
+
+    /** Replaces the faults of the kinds that were checked. */
+    private void updateFaults(Set<CheckResult.Kind> kinds, List<CheckResult> checks, long now) {
+        Map<String, ServiceHealth.Fault> before = Map.copyOf(faults);
+        faults.values().removeIf(fault -> kinds.contains(fault.check().kind()));
+        for (CheckResult check : checks) {
+            if (!check.good()) {
+                ServiceHealth.Fault known = before.get(check.key());
+                faults.put(check.key(), new ServiceHealth.Fault(check, known == null ? now : known.sinceNanos(), now));
+            }
+        }
+        // Gossip needs time after a firewall was opened.
+        if (before.values().stream()
+                .map(ServiceHealth.Fault::check)
+                .anyMatch(check -> check.kind() == CheckResult.Kind.OVERLAY && !faults.containsKey(check.key()))) {
+            restartTimers(_ -> true, now);
+        }
+    }
+
+    /** An update explains the faults of its service, and no restart of a working engine may interrupt it. */
+    private void excuseUpdates(List<SwarmService> services, long now) {
+        for (SwarmService service : services) {
+            if (service.changing() || versions.getOrDefault(service.id(), 0L) != service.version()) {
+                restartTimers(
+                        check -> check.subject().equals(service.id()) || !CHECKED_EVERY_POLL.contains(check.kind()),
+                        now);
+            }
+        }
+        versions = services.stream().collect(Collectors.toMap(SwarmService::id, SwarmService::version));
+    }
+
+    private void restartTimers(Predicate<CheckResult> which, long now) {
+        faults.replaceAll((_, fault) ->
+                which.test(fault.check()) ? new ServiceHealth.Fault(fault.check(), now, fault.seenNanos()) : fault);
     }
 
     /** The list is newer than the last round of checks. */
@@ -255,7 +269,7 @@ public final class ServiceWatcher {
         unlistedNanos = since;
         if (now - since >= MAX_RECHECK_INTERVAL.toNanos()) {
             CheckResult failed = CheckResult.of(CheckResult.Kind.NODE, seen.nodeId(), false, ServiceHealth.NOT_LISTED);
-            health = new ServiceHealth(0, List.of(new ServiceHealth.Fault(failed, since, now, false)));
+            health = new ServiceHealth(0, List.of(new ServiceHealth.Fault(failed, since, now)));
         }
     }
 
@@ -267,14 +281,14 @@ public final class ServiceWatcher {
         return Optional.of(CheckResult.of(CheckResult.Kind.NETWORK, seen.nodeId(), up, up ? "" : NETWORK_DEAD));
     }
 
-    /** A worker without a list of the services still knows its own port. {@return null unless that port stays closed} */
+    /** A worker knows no services, only its own port. {@return null unless that port stays closed} */
     private @Nullable ServiceHealth checkOnlyNetwork(SwarmSnapshot seen, long now) {
         CheckResult failed = checkNetwork(seen).filter(check -> !check.good()).orElse(null);
         long since = Objects.requireNonNullElse(networkDeadNanos, now);
         networkDeadNanos = failed == null ? null : since;
         return failed == null || now - since < REPORT_AFTER.toNanos()
                 ? null
-                : new ServiceHealth(0, List.of(new ServiceHealth.Fault(failed, since, now, true)));
+                : new ServiceHealth(0, List.of(new ServiceHealth.Fault(failed, since, now)));
     }
 
     /** {@return the ids of the services that had a container here at the last poll; null on a manager with a leader, and if unknown} */
@@ -305,18 +319,7 @@ public final class ServiceWatcher {
         unlistedNanos = null;
         health = null;
         toStart = List.of();
-        confirming = false;
-        forWorkers = null;
         ready = Set.of();
-    }
-
-    /** {@return the latest list, for the agent of a worker; may be called from any thread} */
-    public PeerReply forWorkers() {
-        ServiceList list = forWorkers;
-        Long refreshed = refreshedNanos;
-        return list == null || refreshed == null || clock.nanos() - refreshed > 2 * EVERY.toNanos()
-                ? PeerReply.refused(Reason.NO_LEADER, "")
-                : new PeerReply.Services(list);
     }
 
     /**
@@ -327,40 +330,50 @@ public final class ServiceWatcher {
         Set<String> nodes = list.readyNodes();
         if (!nodes.equals(ready)) {
             ready = nodes;
-            scheduleChecks(now);
-            tracker.resetTimers(now);
+            checkAgain();
         }
         if (now - nextNanos < (rechecking ? 0 : ROUTINE_INTERVAL.toNanos()) && !isRequestDue(now)) {
             return;
         }
-        requested.set(false);
+        boolean afterForce = forcedNanos != null && now - forcedNanos < AFTER_FORCE.toNanos();
+        boolean inside = requested.getAndSet(false) || afterForce;
         boolean wasRechecking = rechecking;
         List<CheckResult> checks = new ArrayList<>(ServiceCheck.run(gateway, seen, list, probe, executor));
         checks.addAll(loadBalancers.check(gateway, seen, list.tasks()));
-        tracker.update(Set.of(CheckResult.Kind.values()), checks, list.services(), clock.nanos());
+        // A container's answer causes no further round, except right after a force.
+        rechecking = needsRecheck(checks);
+        if (inside) {
+            checks.addAll(ServiceCheck.insideContainers(gateway, seen, list));
+            rechecking |= afterForce && needsRecheck(checks);
+        }
+        updateFaults(Set.of(CheckResult.Kind.values()), checks, clock.nanos());
         reportNotChecked(checks);
         reportUnreached();
         checkedAt = clock.now();
         checkedNanos = clock.nanos();
         Duration since = Duration.ofNanos(clock.nanos() - eventNanos);
-        rechecking = tracker.faults().stream()
-                .map(fault -> fault.check().kind())
-                .anyMatch(kind -> kind == CheckResult.Kind.NETWORK || !CHECKED_EVERY_POLL.contains(kind));
         nextNanos = clock.nanos() + Math.clamp(since.toNanos() / 4, SETTLE.toNanos(), MAX_RECHECK_INTERVAL.toNanos());
         if (wasRechecking && !rechecking) {
             LOG.info(
                     "Swarm: {}, {} s after the last change of the nodes",
                     !notChecked.isEmpty()
                             ? "the services were checked only in part"
-                            : tracker.faults().isEmpty()
-                                    ? "the services are whole"
-                                    : "running tasks are reachable; " + new ServiceHealth(0, tracker.faults()).text(),
+                            : faults.isEmpty()
+                                    ? "the services are whole" + (inside ? "" : " as far as tasks and ports show")
+                                    : new ServiceHealth(0, List.copyOf(faults.values())).text(),
                     since.toSeconds());
         }
     }
 
+    private static boolean needsRecheck(List<CheckResult> checks) {
+        return checks.stream()
+                .anyMatch(check -> !check.good()
+                        && check.kind() != CheckResult.Kind.TASKS
+                        && check.kind() != CheckResult.Kind.NODE);
+    }
+
     /**
-     * Asks for a round of all checks at the next poll. May be called from any thread.
+     * Asks for a round of all checks at the next poll, also of those inside containers. May be called from any thread.
      *
      * @return false if one was asked for already
      */
@@ -389,8 +402,9 @@ public final class ServiceWatcher {
     /** Logs a check of names or ports when it fails for the second time in a row. */
     private void reportUnreached() {
         List<String> before = unreached;
-        unreached = tracker.faults().stream()
-                .filter(fault -> !CHECKED_EVERY_POLL.contains(fault.check().kind()) && tracker.isRepeated(fault))
+        unreached = faults.values().stream()
+                .filter(fault -> !CHECKED_EVERY_POLL.contains(fault.check().kind())
+                        && fault.seenNanos() - fault.sinceNanos() > 0)
                 .map(fault -> fault.check().text())
                 .toList();
         unreached.stream()
@@ -400,7 +414,7 @@ public final class ServiceWatcher {
 
     /** Logs services that keep lacking tasks, and their recovery. */
     private void reportMissing(long now) {
-        Map<String, String> lasting = tracker.faults().stream()
+        Map<String, String> lasting = faults.values().stream()
                 .filter(fault -> fault.check().kind() == CheckResult.Kind.TASKS)
                 .filter(fault -> now - fault.sinceNanos() >= REPORT_AFTER.toNanos()
                         || loggedMissing.containsKey(fault.check().subject()))
@@ -454,31 +468,16 @@ public final class ServiceWatcher {
 
     /** Asks the engine only after a node or a service has changed. */
     private Map<String, Set<String>> eligibleNodes(SwarmSnapshot seen, List<SwarmService> services) {
-        Set<String> versions = Stream.concat(
+        Set<String> current = Stream.concat(
                         seen.nodes().stream().map(node -> node.id() + node.version()),
                         services.stream().map(service -> service.id() + service.version()))
                 .collect(Collectors.toSet());
-        if (!versions.equals(versionsOfEligible)
+        if (!current.equals(versionsOfEligible)
                 && gateway.placements() instanceof ApiReply.Ok<Placements>(Placements now)) {
-            versionsOfEligible = versions;
+            versionsOfEligible = current;
             eligible = now.eligibleNodes();
         }
         return eligible;
-    }
-
-    /**
-     * Schedules a new check after a fix. The fix is repeated only if it helped.
-     *
-     * @param subject a {@link CheckResult#subject}, or the container of a restarted task
-     */
-    public void cured(String subject) {
-        tracker.cured(subject);
-        scheduleChecks(clock.nanos());
-    }
-
-    /** Makes every cure wait its full time again. */
-    public void resetFaultTimers() {
-        tracker.resetTimers(clock.nanos());
     }
 
     /** Saves which tasks run here, before they are all stopped. {@return an undo, in case they are not} */
@@ -488,7 +487,7 @@ public final class ServiceWatcher {
                 : () -> {};
     }
 
-    /** {@return the tasks that healing or a reboot has stopped; may be called from any thread} */
+    /** {@return the tasks that healing has stopped; may be called from any thread} */
     public StoppedTasks stopped() {
         return stopped;
     }
@@ -502,20 +501,15 @@ public final class ServiceWatcher {
         return toStart;
     }
 
-    /** Restarts the engine. That is saved first, because the restart may end this agent too. */
-    public ApiReply<String> restartEngine(Supplier<ApiReply<String>> command) {
-        Runnable undo = beforeStoppingAll();
-        tracker.setEngineRestarted(true);
-        ApiReply<String> reply = command.get();
-        // A command that ran and failed may have stopped the containers all the same.
-        if (reply.wasNotSent()) {
-            tracker.setEngineRestarted(false);
-            undo.run();
-        }
-        return reply;
+    /** Notes that this agent has just forced. */
+    public void forced() {
+        forcedNanos = clock.nanos();
     }
 
-    private void scheduleChecks(long now) {
+    /** Schedules a round of checks after a change, and gives every fault its full time again. */
+    public void checkAgain() {
+        long now = clock.nanos();
+        restartTimers(_ -> true, now);
         eventNanos = now;
         nextNanos = now + SETTLE.toNanos();
         rechecking = true;

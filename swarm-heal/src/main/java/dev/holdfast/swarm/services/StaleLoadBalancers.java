@@ -100,7 +100,8 @@ public final class StaleLoadBalancers {
                         seen.nodeId(),
                         false,
                         "since a force, connections through this node to tasks on other nodes hang ("
-                                + networks(failing) + "); a restart of Docker on this node ends that"));
+                                + networks(failing)
+                                + "); a restart of Docker on this node ends that: systemctl restart docker"));
     }
 
     /** {@return their networks, for a message} */

@@ -12,7 +12,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
@@ -51,19 +50,13 @@ public record TaskMap(
 
         public Placement {
             nodes = Set.copyOf(nodes);
-            // The file of an older agent lacks it.
-            starting = Objects.requireNonNullElse(starting, Set.of());
         }
     }
 
     public TaskMap {
-        Objects.requireNonNull(nodeId);
         services = List.copyOf(services);
         addresses = Map.copyOf(addresses);
         drained = Map.copyOf(drained);
-        // The file of an older agent lacks these.
-        eligible = Objects.requireNonNullElse(eligible, Map.of());
-        unavailable = Objects.requireNonNullElse(unavailable, Set.of());
     }
 
     /**

@@ -206,7 +206,7 @@ class ConditionsTest {
                 "",
                 new StateVersion(0, index),
                 true,
-                null,
+                false,
                 null);
     }
 
@@ -326,7 +326,7 @@ class ConditionsTest {
                                     "",
                                     new StateVersion(0, 5),
                                     true,
-                                    null,
+                                    false,
                                     null))
                             .accept(s);
                 }),
@@ -345,7 +345,7 @@ class ConditionsTest {
                                 "",
                                 new StateVersion(0, 5),
                                 true,
-                                null,
+                                false,
                                 null))),
                 refuse(
                         "the witness is on another network",

@@ -169,4 +169,33 @@ class DockerServiceGatewayTest {
                 .hasSize(dropped)
                 .allMatch(check -> !check.good() && check.text().contains("docker restart proxy"));
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            true  | ''      | "Type":"volume","Source":"db"
+            true  | ''      | "Type":"volume","Source":"db","ReadOnly":true
+            true  | ''      | "Type":"volume"
+            true  | ''      | "Type":"volume","VolumeOptions":{"DriverConfig":{"Options":{"type":"none","o":"bind"}}}
+            true  | ''      | "Type":"volume","VolumeOptions":{"DriverConfig":{"Name":"local-persist"}}
+            false | ''      | "Type":"volume","VolumeOptions":{"DriverConfig":{"Options":{"type":"nfs"}}}
+            true  | ''      | "Type":"bind","Source":"/srv/db"
+            true  | ''      | "Type":"bind","Source":"/development"
+            true  | ''      | "Type":"bind","Source":"/run/media/disk"
+            false | movable | "Type":"bind","Source":"/mnt/gluster/db"
+            false | ''      | "Type":"bind","Source":"/srv/conf","ReadOnly":true
+            false | ''      | "Type":"bind","Source":"/var/run/docker.sock"
+            false | ''      | "Type":"bind","Source":"/tmp/app.sock"
+            false | ''      | "Type":"bind","Source":"/dev/dri"
+            false | ''      | "Type":"bind","Source":"/etc/localtime"
+            false | ''      | "Type":"tmpfs"
+            false | ''      | "Type":"cluster","Source":"db"
+            """)
+    void whichMountsHoldDataOfOneHost(boolean local, String label, String mount) throws Exception {
+        String service = """
+                {"Spec":{"Labels":{"holdfast.data":"%s"},"TaskTemplate":{"ContainerSpec":{"Mounts":[{%s}]}}}}
+                """.formatted(label, mount);
+        assertThat(DockerServiceGateway.service(DockerApi.JSON.readTree(service))
+                        .localData())
+                .isEqualTo(local);
+    }
 }

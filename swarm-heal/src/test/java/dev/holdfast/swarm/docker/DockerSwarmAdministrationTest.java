@@ -271,7 +271,7 @@ class DockerSwarmAdministrationTest {
         answer("/images/shop/db:7@sha256:ab/json", status, "{\"Config\":{\"Volumes\":" + volumes + "}}");
         try (var gateway = new DockerServiceGateway(
                 URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()))) {
-            assertThat(gateway.restartRisk("s1").text()).containsPattern(risk);
+            assertThat(gateway.dataRisk("s1").text()).containsPattern(risk);
         }
     }
 }

@@ -292,7 +292,7 @@ class KeepersRealEngineTest {
                 seen.leader().map(Manager::id).orElse(""),
                 lineage,
                 true,
-                null,
+                false,
                 null);
     }
 

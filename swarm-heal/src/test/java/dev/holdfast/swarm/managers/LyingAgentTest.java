@@ -135,7 +135,7 @@ class LyingAgentTest {
                 leader,
                 new StateVersion(epoch, 0),
                 true,
-                null,
+                false,
                 null));
     }
 

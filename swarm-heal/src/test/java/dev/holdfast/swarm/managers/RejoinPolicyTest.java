@@ -74,7 +74,7 @@ class RejoinPolicyTest {
                     theirLeader,
                     new StateVersion(theirEpoch, 0),
                     true,
-                    null,
+                    false,
                     null);
             Plan plan = RejoinPolicy.decide(new RejoinPolicy.Inputs(
                     mode,

@@ -72,7 +72,7 @@ class RejoinTest {
                     "n2",
                     leadersLineage,
                     true,
-                    null,
+                    false,
                     null);
             return hearing ? List.of(new Heard(report, clock.nanos())) : List.of();
         }

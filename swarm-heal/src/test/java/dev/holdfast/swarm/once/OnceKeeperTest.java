@@ -516,7 +516,7 @@ class OnceKeeperTest {
                             "m1",
                             StateVersion.NONE,
                             true,
-                            null,
+                            false,
                             null),
                     0);
         }

@@ -109,7 +109,7 @@ class ProposerTest {
                                     "",
                                     StateVersion.NONE,
                                     true,
-                                    null,
+                                    false,
                                     null),
                             clock.nanos()
                                     - (n.startsWith("gone")

@@ -11,13 +11,9 @@ import java.util.List;
 
 /** An engine that tells nothing; tests override what they need. */
 public class FakeServices implements ServiceGateway {
-    @Override
-    public ApiReply<String> stop(String containerId) {
-        return new ApiReply.NotAsked<>();
-    }
 
     @Override
-    public ApiReply<String> restartRisk(String serviceId) {
+    public ApiReply<String> dataRisk(String serviceId) {
         return new ApiReply.Ok<>("");
     }
 

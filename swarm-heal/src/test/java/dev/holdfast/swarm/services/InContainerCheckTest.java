@@ -10,7 +10,6 @@ import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +32,6 @@ class InContainerCheckTest {
             new ArrayList<>(List.of(new TaskContainer("c1", "web1", "web", "web", "n1", false, false)));
     private final List<List<String>> asked = new ArrayList<>();
     private final Set<String> withoutShell = new HashSet<>();
-    private final Map<String, String> silentIn = new HashMap<>();
     private List<CheckResult> checks = List.of();
 
     private static SwarmService service(String name) {
@@ -59,11 +57,11 @@ class InContainerCheckTest {
                     return new ApiReply.Ok<>(
                             "OCI runtime exec failed: exec: \"sh\": executable file not found in $PATH");
                 }
-                return new ApiReply.Ok<>(silentIn.getOrDefault(containerId, "")
-                        + String.join("\n", lines).replace("\n", "\r\n") + "\r\n");
+                return new ApiReply.Ok<>(String.join("\n", lines).replace("\n", "\r\n") + "\r\n");
             }
         };
-        checks = InContainerCheck.run(gateway, services, tasks);
+        checks = new ArrayList<>(ServiceCheck.paused(gateway));
+        checks.addAll(InContainerCheck.run(gateway, services, tasks));
         return checks.stream().filter(check -> !check.good()).toList();
     }
 
@@ -170,38 +168,8 @@ class InContainerCheckTest {
                 "asked");
         assertThat(faults)
                 .extracting(CheckResult::text)
-                .containsExactly("name web, asked in web: not found, although its tasks are");
-    }
-
-    /** With db in c2 on this host too; {@return the containers that are blamed} */
-    private List<String> blamed(String silentInWeb, String silentInDb) {
-        here.add(new TaskContainer("c2", "db1", "db", "db", "n1", false, false));
-        silentIn.put("c1", silentInWeb.replaceAll("(\\d) ?", "silent 10.0.1.$1\n"));
-        silentIn.put("c2", silentInDb.replaceAll("(\\d) ?", "silent 10.0.1.$1\n"));
-        return faults("address 10.0.1.3", "address 10.0.1.4", "address 10.0.1.7", "asked").stream()
-                .filter(check -> check.kind() == CheckResult.Kind.LOCAL_TASK)
-                .map(CheckResult::target)
-                .toList();
-    }
-
-    @Test
-    void aSilentNeighbourIsBlamed() {
-        assertThat(blamed("7", "3 4")).containsExactly("c2");
-    }
-
-    @Test
-    void aContainerThatReachesNobodyIsBlamedByTheNextOne() {
-        assertThat(blamed("4 7", "3")).containsExactly("c1");
-    }
-
-    @Test
-    void noTaskIsBlamedForAFirewallBetweenHosts() {
-        assertThat(blamed("4", "4")).isEmpty();
-    }
-
-    @Test
-    void noTaskIsBlamedWhereNobodyReachesAnybody() {
-        assertThat(blamed("4 7", "3 4")).isEmpty();
+                .containsExactly(
+                        "name web, asked in web: not found, although its tasks are; if that lasts: docker service update --force web");
     }
 
     /** Each silent address takes 4 of the script's 8 s, so on a dead network it never gets through them all. */

@@ -19,15 +19,12 @@ import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
-import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -64,8 +61,7 @@ class ServiceWatcherTest {
     private boolean containersAreListed = true;
     private final FakeClock clock = new FakeClock();
     private ServiceWatcher watcher;
-    private Peers peers = channel(new PeerReply.NoAnswer(""));
-    private String addressOfWeb = "10.0.1.1";
+    private final Peers peers = channel(new PeerReply.NoAnswer(""));
     private String constraintOfDb = "node.id!=none";
 
     private static SwarmService service(String name, int replicas) {
@@ -101,10 +97,6 @@ class ServiceWatcherTest {
 
     private ServiceWatcher watcher() {
         ServiceGateway gateway = new FakeServices() {
-            @Override
-            public ApiReply<String> runInside(String containerId, String script, List<String> words) {
-                return new ApiReply.Ok<>("name web\n" + addressOfWeb + "\nasked\n");
-            }
 
             @Override
             public ApiReply<List<SwarmService>> services() {
@@ -281,25 +273,6 @@ class ServiceWatcherTest {
     }
 
     @Test
-    void theFileOfAnOlderAgentIsRead() throws IOException {
-        StateFolder.in(folder)
-                .save(
-                        ServiceWatcher.FILE,
-                        Map.of(
-                                "nodeId",
-                                "n1",
-                                "services",
-                                List.of(Map.of("serviceId", "db", "name", "db", "nodes", Set.of("n3"))),
-                                "addresses",
-                                Map.of(),
-                                "drained",
-                                Map.of()));
-        watcher();
-
-        assertThat(needsLeader(heard())).isTrue();
-    }
-
-    @Test
     void aReportCountsForTheWholeHold() {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.clear();
@@ -433,55 +406,14 @@ class ServiceWatcherTest {
     }
 
     @Test
-    void aWorkerChecksWithTheListOfAManager() {
-        tasks.removeFirst();
-        services.add(
-                new SwarmService("proxy", "proxy", 0, Map.of("auth", "a password"), List.of(), 1, false, false, false));
-        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
-        PeerReply list = watcher.forWorkers();
-        assertThat(list.toString()).contains("proxy").doesNotContain("a password");
+    void aWorkerReportsItsDeadNetwork() {
         answering.remove("10.0.0.2");
-
-        ServiceHealth health = healthOfWorker(list);
-
-        assertThat(health.missing()).containsExactly("web 1/2");
-        assertThat(health.networkUp()).isFalse();
-        assertThat(watcher.forWorkers()).isInstanceOf(PeerReply.Refused.class);
-    }
-
-    @Test
-    void aWorkerIgnoresAListThatIsForgedOrLacksIt() {
-        Set<String> self = Set.of("n2");
-        SwarmTask option =
-                new SwarmTask("t", "web", "n2", 1, "running", "running", "", Instant.EPOCH, Map.of("net", "-f."));
-        assertThat(List.of(
-                        new ServiceList(services, tasks, Set.of("n1"), List.of()),
-                        new ServiceList(List.of(service("-debug", 1)), tasks, self, List.of()),
-                        new ServiceList(List.of(service("web", 1), service("web", 2)), tasks, self, List.of()),
-                        new ServiceList(services, List.of(option), self, List.of()),
-                        new ServiceList(
-                                services,
-                                tasks,
-                                self,
-                                List.of(CheckResult.of(CheckResult.Kind.NETWORK, "n2", false, "")))))
-                .allSatisfy(list ->
-                        assertThat(healthOfWorker(new PeerReply.Services(list))).isNull());
-    }
-
-    @Test
-    void aWorkerWithoutAListReportsItsDeadNetworkButDoesNotRestartItsEngine() {
-        answering.remove("10.0.0.2");
-        assertThat(healthOfWorker(new PeerReply.NoAnswer(""))).isNull();
+        watcher();
+        pollAsWorker();
+        assertThat(watcher.health()).isNull();
         clock.advance(Duration.ofMinutes(10));
         pollAsWorker();
-        ServiceHealth health = watcher.health();
-        assertThat(health.networkUp()).isFalse();
-        SwarmSnapshot worker =
-                new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", List.of(), List.of(), null, 0);
-        assertThat(CurePolicy.decide(health, worker, HealMode.GUARDED, true, _ -> 0, _ -> "", clock.nanos()))
-                .isEqualTo(new Plan.Refuse(
-                        Reason.NETWORK_DEAD,
-                        "if docker node ls answers on a manager, restart the engine: systemctl restart docker"));
+        assertThat(watcher.health().text()).contains("port 7946", "systemctl restart docker");
         answering.add("10.0.0.2");
         clock.advance(ServiceWatcher.EVERY);
         pollAsWorker();
@@ -513,13 +445,6 @@ class ServiceWatcherTest {
         };
     }
 
-    private ServiceHealth healthOfWorker(PeerReply reply) {
-        peers = channel(reply);
-        watcher();
-        pollAsWorker();
-        return watcher.health();
-    }
-
     private void pollAsWorker() {
         List<Manager> managers = List.of(new Manager("n1", "", new Endpoint("10.0.0.1", 2377), "", false));
         watcher.polled(new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", managers, List.of(), null, 0));
@@ -538,16 +463,6 @@ class ServiceWatcherTest {
                 .hasSize(3)
                 .allMatch(check -> check.kind() == CheckResult.Kind.PORT);
         assertThat(checks).extracting(CheckResult::key).doesNotHaveDuplicates();
-    }
-
-    @Test
-    void aNameThatIsRightOnOnlyOneOfItsNetworksHasNotWorked() {
-        FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
-        List<CheckResult> checks = List.of(
-                CheckResult.of(CheckResult.Kind.NAME, "web", true, ""),
-                CheckResult.of(CheckResult.Kind.NAME, "web", false, ""));
-        tracker.update(Set.of(CheckResult.Kind.NAME), checks, services, 0);
-        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(false);
     }
 
     /** The mesh takes turns between its tasks, and one of them is out of reach. */
@@ -571,27 +486,11 @@ class ServiceWatcherTest {
     }
 
     @Test
-    void aMeshPortThatIsDeadOnlyHereCanBeCured() {
+    void aMeshPortThatIsDeadOnlyHereIsReported() {
         assertThat(checkPort("tcp", to -> to.port() != 80 || !to.host().equals("10.0.0.1")))
                 .filteredOn(check -> !check.good())
                 .extracting(CheckResult::key)
-                .containsExactly("MESH web n1:80");
-    }
-
-    /** A refresh does not open UDP 4789, but it may move the task back, so that the port seems cured. */
-    @Test
-    void aMeshPortThatOnlyEverReachedALocalTaskHasNotWorked() {
-        FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
-        Set<CheckResult.Kind> all = Set.of(CheckResult.Kind.values());
-        ManagerProbe deadHere = to -> to.port() != 80 || !to.host().equals("10.0.0.1");
-        tracker.update(all, checkPort("tcp", _ -> true), services, 0);
-        tasks.removeFirst();
-        tracker.update(all, checkPort("tcp", deadHere), services, 1);
-        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(false);
-
-        tracker.update(all, checkPort("tcp", _ -> true), services, 2);
-        tracker.update(all, checkPort("tcp", deadHere), services, 3);
-        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(true);
+                .containsExactly("PORT web n1:80");
     }
 
     /** Its old tasks stay in the names, and no refresh removes them. */
@@ -629,52 +528,6 @@ class ServiceWatcherTest {
         }
     }
 
-    /** From another host, that socket looks like the service. */
-    @Test
-    void aWorkerFindsItsOwnDeadIngressPort() throws IOException {
-        try (ServerSocket placeholder = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"))) {
-            var ports = List.of(new SwarmService.PublishedPort("tcp", placeholder.getLocalPort(), true));
-            services.set(0, new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false, false));
-            ServiceList list = ServiceListReader.forWorkers(new ServiceList(services, tasks, Set.of(), List.of()));
-            SwarmSnapshot seen =
-                    new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "127.0.0.1", List.of(), List.of(), null, 0);
-            assertThat(ServiceCheck.run(
-                            new FakeServices(), seen, list, new ManagerProbe.TcpManagerProbe(), Runnable::run))
-                    .filteredOn(check -> check.subject().equals("web"))
-                    .singleElement()
-                    .matches(check -> !check.good() && check.text().contains("restart Docker"));
-        }
-    }
-
-    @Test
-    void aSplitIsCuredOnlyOnceUntilTheNamesWereWholeAgain() {
-        FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
-        Set<CheckResult.Kind> kinds = Set.of(CheckResult.Kind.GOSSIP);
-        List<CheckResult> split = List.of(CheckResult.of(CheckResult.Kind.GOSSIP, "n1", false, ""));
-        tracker.update(kinds, List.of(CheckResult.of(CheckResult.Kind.GOSSIP, "n1", true, "")), services, 0);
-        tracker.update(kinds, split, services, 1);
-        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(true);
-        tracker.cured("n1");
-        tracker.update(kinds, split, services, 2);
-        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(false);
-    }
-
-    @Test
-    void theTimeOfAFaultCountsFromWhenTheFirewallWasOpened() {
-        FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
-        Set<CheckResult.Kind> all = Set.of(CheckResult.Kind.values());
-        List<CheckResult> wrong = List.of(
-                CheckResult.of(CheckResult.Kind.GOSSIP, "n1", false, ""),
-                CheckResult.of(CheckResult.Kind.NAME, "web", false, ""));
-        List<CheckResult> blocked = new ArrayList<>(wrong);
-        blocked.add(CheckResult.of(CheckResult.Kind.OVERLAY, "n2", false, ""));
-        tracker.update(all, blocked, List.of(), 0);
-        tracker.update(all, blocked, List.of(), 500);
-        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::sinceNanos).containsOnly(0L);
-        tracker.update(all, wrong, List.of(), 510);
-        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::sinceNanos).containsExactly(510L, 510L);
-    }
-
     @Test
     void aUdpPortIsNamedAsNotChecked() {
         assertThat(checkPort("udp", _ -> true))
@@ -692,7 +545,7 @@ class ServiceWatcherTest {
     @Test
     void afterAnEventNothingPassesUntilItWasChecked() {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
-        assertThat(watcher.health().notChecked()).singleElement().asString().contains("names and ports");
+        assertThat(watcher.health().notChecked()).singleElement().asString().contains("ports and networks");
         clock.advance(ServiceWatcher.SETTLE);
         watcher.polled(poll(SwarmState.HAS_LEADER, ""));
         assertThat(watcher.health().notChecked()).isEmpty();
@@ -709,41 +562,6 @@ class ServiceWatcherTest {
             clock.advance(Duration.ofSeconds(1));
         }
         assertThat(checks).as("none for 15 s, then one every 5 s").hasSize(1 + 9);
-    }
-
-    @Test
-    void aWorkerConfirmsAFaultBeforeItAnswersARequest() {
-        var task = new SwarmTask(
-                "webn1", "web", "n2", 1, "running", "running", "", Instant.EPOCH, Map.of("net", "10.0.1.1"));
-        var web = new SwarmService("web", "web", 1, Map.of(), List.of(), 1, false, false, false);
-        healthOfWorker(new PeerReply.Services(new ServiceList(List.of(web), List.of(task), Set.of("n2"), List.of())));
-        clock.advance(ServiceWatcher.SETTLE);
-        pollAsWorker();
-        Instant before = watcher.health().checkedAt();
-        assertThat(watcher.health().faults()).isEmpty();
-
-        addressOfWeb = "10.0.1.9";
-        watcher.requestCheck();
-        clock.advance(Duration.ofSeconds(5));
-        pollAsWorker();
-        assertThat(watcher.health().checkedAt()).isEqualTo(before);
-        clock.advance(Duration.ofSeconds(5));
-        pollAsWorker();
-        assertThat(watcher.health().checkedAt()).isAfter(before);
-        assertThat(watcher.health().faults()).isNotEmpty();
-    }
-
-    @Test
-    void anUpdateExcusesAFaultOnlyWhileItMoves() {
-        FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
-        List<Boolean> repeated = new ArrayList<>();
-        for (String found : List.of("a", "a", "b", "b", "b")) {
-            clock.advance(Duration.ofSeconds(30));
-            var wrong = CheckResult.of(CheckResult.Kind.NAME, "web", false, "leads to " + found);
-            tracker.update(Set.of(CheckResult.Kind.NAME), List.of(wrong), services, clock.nanos());
-            repeated.add(tracker.isRepeated(tracker.faults().getFirst()));
-        }
-        assertThat(repeated).containsExactly(false, false, false, false, true);
     }
 
     @ParameterizedTest
