@@ -33,6 +33,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.Peers;
@@ -94,7 +95,7 @@ public final class Agent {
     private final ConfigWatch source;
     private final RunDir runDir;
     private final Path stateDir;
-    private final NotifyHooks notifier = new NotifyHooks();
+    private final NotifyHooks notifier = new NotifyHooks(this::scriptsMayForce);
     private final EventPublisher events = new EventPublisher();
     private final Timeline timeline = new Timeline();
     private final MasterStateTracker mastership = new MasterStateTracker(System::nanoTime);
@@ -140,7 +141,7 @@ public final class Agent {
         this.streams = new ServerSentEvents(statusFeed);
         this.pages =
                 new Lazy<>(() -> new HttpPages(views, statusFeed, probes, goodbyes, () -> this.config, () -> applied));
-        this.trackers = new Trackers(this::onPriorityChanged, swarmPolls);
+        this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, this::scriptsMayForce);
         this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engines.apply(transitions);
@@ -442,6 +443,16 @@ public final class Agent {
         return swarm.healer().filter(SwarmHealer::canLeaveHealingToOthers).isPresent();
     }
 
+    private boolean scriptsMayForce() {
+        HoldfastConfig now = config;
+        HealMode configured = now.swarm().heal().mode();
+        // Ask the healer only where its answer matters: that waits while it starts.
+        return now.scriptsMayForce(
+                configured == HealMode.OBSERVE
+                        ? swarm.status().map(HealStatus::mode).orElse(configured)
+                        : configured);
+    }
+
     private boolean isInDoubt() {
         return swarm.healer().filter(SwarmHealer::isInDoubt).isPresent();
     }
@@ -504,8 +515,8 @@ public final class Agent {
                     engine.rejectedByInterface().get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS),
                     trackers.all(),
                     notifier.totals(),
-                    swarm.status(),
-                    swarm.managers(),
+                    swarm.status().filter(_ -> !swarm.isWithoutDocker()),
+                    swarm.managers().filter(_ -> !swarm.isWithoutDocker()),
                     peers.peersStatus(),
                     new AgentStatus.ProcessCounters(
                             reloads.get(),

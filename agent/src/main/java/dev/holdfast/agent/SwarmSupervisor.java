@@ -47,6 +47,7 @@ import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -225,6 +226,16 @@ final class SwarmSupervisor implements AutoCloseable {
         return Optional.ofNullable(healer).map(SwarmHealer::status);
     }
 
+    /** Whether nothing suggests that this host has Docker: no socket, no other engine configured, and never a Swarm. */
+    synchronized boolean isWithoutDocker() {
+        SwarmHealer.Poll poll = healer == null ? null : healer.latest();
+        return poll != null
+                && !poll.everInSwarm()
+                && runningConfig != null
+                && runningConfig.dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST)
+                && Files.notExists(Path.of(SwarmConfig.DEFAULT_DOCKER_HOST.getPath()));
+    }
+
     /** The maintenance of the managers; empty if the Swarm is not watched. */
     synchronized Optional<ManagersStatus> managers() {
         OnceKeeper keeper = onceKeeper;
@@ -284,7 +295,12 @@ final class SwarmSupervisor implements AutoCloseable {
                 new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, "interrupted"));
         try {
             ScriptRunner.run(
-                    new Command(command), Optional.empty(), ScriptWritePolicy.GROUP, COMMAND_TIMEOUT, result::set);
+                    new Command(command),
+                    Optional.empty(),
+                    ScriptWritePolicy.GROUP,
+                    false,
+                    COMMAND_TIMEOUT,
+                    result::set);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

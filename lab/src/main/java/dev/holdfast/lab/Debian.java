@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +27,23 @@ final class Debian implements AutoCloseable {
 
     /** Boots it and waits until systemd has started what a Debian starts. */
     static Debian boot(Host host, Lab lab, Path root) {
+        return boot(host, lab, root, "");
+    }
+
+    /** Boots it on the engine's host, with the docker command and the engine's socket where they usually are. */
+    static Debian bootBeside(Dockerd engine, Lab lab, Path root) {
+        Path socket = Path.of(URI.create(engine.url()).getPath());
+        // The whole folder: an engine that restarts makes a new socket.
+        return boot(engine.host(), lab, root, """
+                mkdir run/engine
+                mount --bind %s run/engine
+                ln -s engine/%s run/docker.sock
+                touch usr/bin/docker
+                mount --bind -o ro "$(command -v docker)" usr/bin/docker
+                """.formatted(socket.getParent(), socket.getFileName()));
+    }
+
+    private static Debian boot(Host host, Lab lab, Path root, String mounts) {
         Path folder = host.folder().resolve("debian");
         Path group = unifiedGroups().resolve(lab.cgroup()).resolve(host.name());
         try {
@@ -56,6 +74,7 @@ final class Debian implements AutoCloseable {
                 ln -s pts/ptmx dev/ptmx
                 mount -t tmpfs -o mode=755 tmpfs run
                 mount -t tmpfs tmpfs tmp
+                %4$s
                 hostname %3$s
                 mkdir -p mnt
                 pivot_root . mnt
@@ -64,7 +83,7 @@ final class Debian implements AutoCloseable {
                 mount --make-rshared /
                 exec env -i container=lab PATH=/usr/sbin:/usr/bin /usr/lib/systemd/systemd --system \
                   --log-target=console --show-status=no
-                """.formatted(folder, root, host.name());
+                """.formatted(folder, root, host.name(), mounts);
         LabProcess process = host.start(
                 "debian",
                 "sh",

@@ -41,8 +41,11 @@ class DebianPackageTest {
     }
 
     private static Path build(String version, String subfolder) throws IOException {
+        return build(version, Files.createDirectories(folder.resolve(subfolder)));
+    }
+
+    static Path build(String version, Path target) {
         Path image = AgentProcess.executable().getParent().getParent();
-        Path target = Files.createDirectories(folder.resolve(subfolder));
         String name = Command.run(
                         Duration.ofMinutes(3),
                         List.of(
@@ -65,7 +68,7 @@ class DebianPackageTest {
         return Debian.boot(host, lab, DebianRoot.of("trixie"));
     }
 
-    private static String install(Debian debian, Path deb) throws IOException {
+    static String install(Debian debian, Path deb) throws IOException {
         Path copy = debian.host().folder().resolve("debian/upper").resolve(deb.getFileName());
         if (!Files.exists(copy)) {
             Files.copy(deb, copy);

@@ -62,12 +62,20 @@ record CheckCommand(Output output) implements Subcommand {
             output.err().println(file + ": the agent can't use this file, because it can't read a key");
             return ExitCode.CONFIGURATION;
         }
+        int errors = (int) warnings.stream().filter(ConfigWarning::isError).count();
+        if (errors > 0) {
+            output.err().println(file + ": " + count(errors, "error") + " in its scripts");
+            // --strict asks whether the agent would run, before a reload or an upgrade. It would.
+            return strict ? ExitCode.DONE : ExitCode.CONFIGURATION;
+        }
         List<Problem> risks = risks(CommonOptions.runDir(parsed), file);
         risks.forEach(risk -> output.err().println("warning: in the running cluster, " + risk.text()));
+        boolean skips =
+                warnings.stream().anyMatch(warning -> warning.reason() == ConfigWarning.WarningReason.SCRIPT_NOT_RUN);
         int instances = loaded.config().vrrp().instances().size();
         output.out()
-                .println(file + ": good, " + count(instances, "instance") + ", "
-                        + count(warnings.size() + risks.size(), "warning"));
+                .println(file + (skips ? ": usable, but a script is not run; " : ": good, ")
+                        + count(instances, "instance") + ", " + count(warnings.size() + risks.size(), "warning"));
         return ExitCode.DONE;
     }
 

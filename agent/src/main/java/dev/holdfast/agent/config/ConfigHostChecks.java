@@ -12,6 +12,7 @@ import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -20,7 +21,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -34,14 +37,18 @@ public final class ConfigHostChecks {
     private final KeyPositions positions;
     private final List<ConfigWarning> warnings = new ArrayList<>();
 
-    private ConfigHostChecks(Host host, KeyPositions positions) {
+    private final Map<Command, ScriptReview> reviews = new HashMap<>();
+    private final boolean scriptsMayForce;
+
+    private ConfigHostChecks(Host host, KeyPositions positions, HoldfastConfig config) {
+        this.scriptsMayForce = config.scriptsMayForce(config.swarm().heal().mode());
         this.host = host;
         this.positions = positions;
     }
 
     /** Returns the warnings in file order. */
     public static List<ConfigWarning> of(LoadedConfig loaded, Host host) {
-        ConfigHostChecks checks = new ConfigHostChecks(host, loaded.positions());
+        ConfigHostChecks checks = new ConfigHostChecks(host, loaded.positions(), loaded.config());
         for (InstanceConfig instance : loaded.config().vrrp().instances()) {
             checks.instance(instance);
         }
@@ -53,6 +60,10 @@ public final class ConfigHostChecks {
         for (ScriptConfig script : loaded.config().vrrp().scripts()) {
             checks.script(script);
         }
+        loaded.config()
+                .vrrp()
+                .trackers()
+                .forEach(tracker -> checks.tracked(tracker, loaded.config().vrrp()));
         for (TrackerConfig tracker : loaded.config().vrrp().trackers()) {
             if (tracker instanceof TrackerConfig.FileConfig file) {
                 String key = "holdfast.vrrp.files." + HoconSection.keyOf(file.name());
@@ -129,6 +140,14 @@ public final class ConfigHostChecks {
             // The contents of a hook directory may change at any time.
             if (!host.hasDirectory(hook.command().program())) {
                 command(item, hook.command());
+                review(item, hook.command(), false);
+            } else {
+                try {
+                    Hook.programsIn(hook.command().program())
+                            .forEach(program -> review(item, Command.of(program.toString()), false));
+                } catch (IOException | UncheckedIOException e) {
+                    // The hook reports this when it runs.
+                }
             }
             checkUserAndPermissions(item, hook.command(), hook.user(), hook.writers());
         }
@@ -144,6 +163,25 @@ public final class ConfigHostChecks {
                             WarningReason.SCRIPT_WRITABLE_BY_OTHERS,
                             key,
                             found.consequence(writers) + "; " + found.remedy()));
+        }
+    }
+
+    /** What no instance tracks never runs, and so does no harm. */
+    private void tracked(TrackerConfig tracker, VrrpConfig vrrp) {
+        if (vrrp.groupedInstances().stream()
+                .flatMap(instance -> instance.track().of(tracker.kind()).stream())
+                .noneMatch(reference -> reference.name().equals(tracker.name()))) {
+            return;
+        }
+        String name = HoconSection.keyOf(tracker.name());
+        if (tracker instanceof ScriptConfig script) {
+            review("holdfast.vrrp.scripts." + name + ".command", script.command(), true);
+        } else if (tracker instanceof TrackerConfig.ProcessConfig process
+                && ScriptReader.name(process.process().getFirst()).equals("keepalived")) {
+            warn(
+                    WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
+                    "holdfast.vrrp.processes." + name,
+                    "looks for keepalived, which no longer runs; remove it");
         }
     }
 
@@ -203,21 +241,47 @@ public final class ConfigHostChecks {
         } else if (!host.canExecute(program)) {
             warn(WarningReason.SCRIPT_NOT_EXECUTABLE, key, program + " is not executable; chmod +x " + program);
         }
-        // If the program is a shell, the script is one of its arguments.
-        boolean forces = command.argv().stream()
-                .anyMatch(word -> word.contains("force-new-cluster")
-                        || (word.startsWith("/")
-                                && word.indexOf('\0') < 0
-                                && host.beginningOf(Path.of(word))
-                                        .filter(text -> text.contains("force-new-cluster"))
-                                        .isPresent()));
-        if (forces) {
+    }
+
+    /** @param isCheck whether its exit status counts */
+    private void review(String key, Command command, boolean isCheck) {
+        ScriptReview review = reviews.computeIfAbsent(command, ScriptReview::of);
+        review.force().ifPresent(place -> {
+            String found =
+                    place + " forces a new Swarm cluster, which destroys a healthy quorum that is electing a leader";
+            if (scriptsMayForce) {
+                warn(WarningReason.SCRIPT_FORCES_SWARM, key, found + "; remove it, and let Holdfast heal the Swarm");
+                return;
+            }
+            List<String> others = review.otherPrograms();
             warn(
-                    WarningReason.SCRIPT_FORCES_SWARM,
+                    WarningReason.SCRIPT_NOT_RUN,
                     key,
-                    "this script forces a new Swarm cluster, which destroys a healthy quorum that is electing a leader;"
-                            + " remove it, Holdfast heals the Swarm itself");
+                    found + ". Holdfast heals the Swarm itself, so this "
+                            + (isCheck ? "check is not run and does not count" : "hook is not run")
+                            + ". Nothing else in it runs either"
+                            + (others.isEmpty() ? "" : ": " + String.join(", ", others))
+                            + ". Remove the force and the rest runs again; or allow it: holdfast.vrrp.scripts-may-force = true");
+        });
+        if (review.force().isEmpty() || scriptsMayForce) {
+            review.keepalived()
+                    .forEach((place, use) ->
+                            warn(WarningReason.SCRIPT_ADDRESSES_KEEPALIVED, key, place + " " + advice(use, isCheck)));
         }
+    }
+
+    private static String advice(ScriptReview.Use use, boolean isCheck) {
+        String giveUp = isCheck
+                ? "write `exit 1` instead, and track the script without a weight"
+                : "write `holdfast handover` instead, or track a check that ends with `exit 1`, without a weight";
+        return switch (use) {
+            case STOPS -> "stops keepalived, which no longer moves the address; " + giveUp;
+            case STARTS ->
+                "starts or reloads keepalived, which would fight Holdfast for the address; remove that. To give up the address, "
+                        + giveUp;
+            case ASKS ->
+                "looks for keepalived, which no longer runs; remove that, or write `systemctl is-active holdfast`. The roles are in /run/holdfast/state";
+        };
     }
 
     private void warn(WarningReason reason, String key, String text) {

@@ -2,6 +2,7 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.managers.ManagersConfig;
 import java.net.InetSocketAddress;
@@ -26,6 +27,18 @@ public record HoldfastConfig(
         SwarmConfig swarm,
         ManagersConfig managers,
         PeersConfig peers) {
+
+    /**
+     * Whether a script that forces a new Swarm cluster may run: only if Holdfast does not heal, or the file allows it.
+     * {@code heal observe} alone is not enough, because an operator who pauses healing wants no force at all.
+     *
+     * @param active the policy at this moment
+     */
+    public boolean scriptsMayForce(HealMode active) {
+        return vrrp.scriptsMayForce()
+                || !swarm.enabled()
+                || (swarm.heal().mode() == HealMode.OBSERVE && active == HealMode.OBSERVE);
+    }
 
     /**
      * The read-only HTTP interface.

@@ -102,7 +102,8 @@ final class InstanceReader {
                 fifo,
                 realTime,
                 announce.perSecond(),
-                priorities.nodes());
+                priorities.nodes(),
+                vrrp.bool("scripts-may-force", false));
     }
 
     /** The addresses of all instances read so far. */

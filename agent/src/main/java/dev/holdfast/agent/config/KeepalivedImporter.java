@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Converts a keepalived.conf into HOCON for {@link HoconLoader}, or reports why it can't. */
 public final class KeepalivedImporter {
@@ -53,7 +54,7 @@ public final class KeepalivedImporter {
     public static Imported importFile(Path file, String configId) throws ConfigException {
         Set<ConfigWarning> warnings = new LinkedHashSet<>();
         // The result may be for another host, so keep the scripts that this host can't run.
-        Imported imported = imported(convert(file, configId, (program, user) -> {
+        Imported imported = withScriptFindings(convert(file, configId, (program, user) -> {
             ScriptPermissionCheck.whyCannotRun(program, user)
                     .ifPresent(why -> warnings.add(keptScriptWarning(file, why)));
             return Optional.empty();
@@ -74,7 +75,7 @@ public final class KeepalivedImporter {
 
     /** As {@link #importFile}, but drops the scripts that this host can't run, as keepalived does. */
     public static Imported importForThisHost(Path file) throws ConfigException {
-        return imported(convert(file, defaultConfigId()));
+        return withScriptFindings(convert(file, defaultConfigId()));
     }
 
     /** Like {@link #importFile}, for a text that does not come from a file. It can't include files. */
@@ -116,9 +117,21 @@ public final class KeepalivedImporter {
     }
 
     private static Imported imported(ConversionResult conversion) throws ConfigException {
-        // The result must not depend on the host that runs the import.
-        LoadedConfig loaded = load(conversion, new HoconLoader(Map.of(), () -> "localhost").forCheck());
-        return new Imported(conversion.hocon(), loaded.warnings());
+        return new Imported(conversion.hocon(), loadForAnyHost(conversion).warnings());
+    }
+
+    /** Also warns of what the scripts do, if they are on this host. */
+    private static Imported withScriptFindings(ConversionResult conversion) throws ConfigException {
+        LoadedConfig loaded = loadForAnyHost(conversion);
+        Stream<ConfigWarning> ofScripts = ConfigHostChecks.of(loaded, Host.ofThisHost()).stream()
+                .filter(warning -> warning.isError() || warning.reason() == WarningReason.SCRIPT_NOT_RUN);
+        return new Imported(
+                conversion.hocon(),
+                Stream.concat(loaded.warnings().stream(), ofScripts).toList());
+    }
+
+    private static LoadedConfig loadForAnyHost(ConversionResult conversion) throws ConfigException {
+        return load(conversion, new HoconLoader(Map.of(), () -> "localhost").forCheck());
     }
 
     /** Loads a converted keepalived.conf; faults, warnings and positions are those of the original. */

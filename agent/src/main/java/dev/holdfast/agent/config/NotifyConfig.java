@@ -1,9 +1,13 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -57,5 +61,21 @@ public record NotifyConfig(
      * @param timeout when it is killed with its children, 1 s..1 d; empty: never
      * @param writers who may have write access to it if it runs as root
      */
-    public record Hook(Command command, Optional<String> user, Optional<Duration> timeout, ScriptWritePolicy writers) {}
+    public record Hook(Command command, Optional<String> user, Optional<Duration> timeout, ScriptWritePolicy writers) {
+        private static final Pattern IGNORED_FILE =
+                Pattern.compile("^\\.|~$|\\.(?:bak|dpkg-\\w+|rpm(?:new|orig|save)|swp)$");
+
+        /** Returns the programs of a directory sorted by name, without hidden files and backups of editors or package managers. */
+        public static List<Path> programsIn(Path directory) throws IOException {
+            try (Stream<Path> files = Files.list(directory)) {
+                return files.filter(Files::isRegularFile)
+                        .filter(Files::isExecutable)
+                        .filter(file -> !IGNORED_FILE
+                                .matcher(file.getFileName().toString())
+                                .find())
+                        .sorted()
+                        .toList();
+            }
+        }
+    }
 }

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
  * @param realTime whether the event loop is scheduled in real time where that is permitted
  * @param announcementsPerSecond the limit on announcement frames for all instances together
  * @param nodes the hosts that {@code priorities} names in any instance
+ * @param scriptsMayForce whether a script that forces a new Swarm cluster runs although Holdfast heals
  */
 public record VrrpConfig(
         List<InstanceConfig> instances,
@@ -32,7 +33,8 @@ public record VrrpConfig(
         Optional<Path> fifo,
         boolean realTime,
         int announcementsPerSecond,
-        Set<String> nodes) {
+        Set<String> nodes,
+        boolean scriptsMayForce) {
     /**
      * Above this many adverts per second, the code is too slow without a warm-up: while hundreds of instances take
      * over, the first ones send nothing for longer than Master_Down_Interval.

@@ -85,7 +85,7 @@ public final class Doctor {
     public static Result ofMissingConfig(Path file) {
         Path keepalived = Path.of("/etc/keepalived/keepalived.conf");
         String remedy = Files.exists(keepalived)
-                ? "(umask 077; holdfast import " + keepalived + " > " + file + ")"
+                ? "holdfast init   # takes over " + keepalived
                 : "holdfast init   # asks, and writes it";
         return new Result(
                 1,
@@ -138,8 +138,7 @@ public final class Doctor {
             progress.accept("the status of the agents");
             doctor.add(ofAgents(agents.get()).stream()
                     // This host's file was checked above, with better commands.
-                    .filter(problem -> !(problem.kind() == ProblemKind.CONFIGURATION
-                                    || problem.kind() == ProblemKind.SCRIPT_FORCES_SWARM)
+                    .filter(problem -> problem.kind() == ProblemKind.CONFIGURATION_REFUSED
                             || !problem.remedy().equals("holdfast check " + file))
                     .toList());
         } else {
@@ -243,12 +242,14 @@ public final class Doctor {
         if (agentRuns && Files.exists(socket) && !Files.isWritable(socket)) {
             return;
         }
-        if (!Files.exists(socket)) {
+        if (!Files.exists(socket) && !expectsDocker()) {
+            unseen.add("Docker: it is not installed; it will be watched when it comes");
+        } else if (!Files.exists(socket)) {
             add(List.of(new Problem(
                     ProblemKind.DOCKER_SOCKET_MISSING,
                     socket.toString(),
                     "the Swarm is watched, and " + socket + " is not there",
-                    "systemctl start docker   # without Docker: holdfast.swarm.enabled = false")));
+                    "systemctl start docker")));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
             add(List.of(new Problem(
                     ProblemKind.DOCKER_SOCKET_REFUSED,
@@ -264,6 +265,14 @@ public final class Doctor {
         } else {
             add(List.of());
         }
+    }
+
+    private boolean expectsDocker() {
+        return Stream.of("/etc", "/lib", "/usr/lib")
+                        .anyMatch(root -> Files.exists(Path.of(root, "systemd/system/docker.service")))
+                || config.vrrp().groupedInstances().stream()
+                        .flatMap(instance -> instance.track().swarm().stream())
+                        .anyMatch(tracking -> !tracking.fromFirstSwarm());
     }
 
     private static boolean answers(Path socket) {
@@ -289,6 +298,7 @@ public final class Doctor {
                 .map(VipAddress::address)
                 .collect(Collectors.toSet());
         List<InstanceSpec> ofKeepalived = host.keepalived();
+        List<InstanceSpec> afterBoot = ofKeepalived.isEmpty() ? host.keepalivedAfterBoot() : List.of();
         Map<Segment, List<InstanceSpec>> segments = new LinkedHashMap<>();
         for (InstanceSpec spec : specs) {
             add(InterfaceCheck.card(spec, cards, virtual, fix));
@@ -298,6 +308,7 @@ public final class Doctor {
             }
             add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
             add(OtherRoutersCheck.keepalived(spec, ofKeepalived));
+            add(OtherRoutersCheck.keepalivedAfterBoot(spec, afterBoot));
             for (InterfaceInfo card : cards) {
                 if (card.name().equals(spec.interfaceName())) {
                     // networkd treats an address with a lifetime as a DHCP lease, and no safe setting keeps one.

@@ -118,7 +118,6 @@ final class HostFacts {
 
     /** The virtual routers of each keepalived in this network namespace. */
     List<InstanceSpec> keepalived() {
-        List<InstanceSpec> specs = new ArrayList<>();
         Set<Path> files = new LinkedHashSet<>();
         try (Stream<Path> processes = Files.list(PROC)) {
             processes
@@ -132,6 +131,26 @@ final class HostFacts {
         } catch (IOException e) {
             unseen.add("processes: " + e.getMessage());
         }
+        return routersOf(files);
+    }
+
+    /** The virtual routers of a keepalived that systemd starts at the next boot. */
+    List<InstanceSpec> keepalivedAfterBoot() throws InterruptedException {
+        // It fails for a unit that is missing or disabled, and that is no gap in the checks.
+        if (new HostFacts(new ArrayList<>())
+                .tool("systemctl", "is-enabled", "keepalived")
+                .isEmpty()) {
+            return List.of();
+        }
+        String options = text(Path.of("/etc/default/keepalived"))
+                .or(() -> text(Path.of("/etc/sysconfig/keepalived")))
+                .orElse("");
+        Path file = configuration(options.replaceAll("#.*|[\\s\"']+", "\0"));
+        return Files.exists(file) ? routersOf(Set.of(file)) : List.of();
+    }
+
+    private List<InstanceSpec> routersOf(Set<Path> files) {
+        List<InstanceSpec> specs = new ArrayList<>();
         for (Path file : files) {
             try {
                 specs.addAll(ConfigLoader.loadKeepalivedForCheck(file, KeepalivedImporter.defaultConfigId())
@@ -139,7 +158,7 @@ final class HostFacts {
                         .vrrp()
                         .specs());
             } catch (ConfigException e) {
-                unseen.add("the keepalived that runs here: its configuration " + file + " can't be read");
+                unseen.add("the keepalived of this host: its configuration " + file + " can't be read");
             }
         }
         return specs;

@@ -78,12 +78,31 @@ final class OtherRoutersCheck {
         return candidate;
     }
 
+    /** Whether a keepalived that is stopped now will claim the same virtual router or address after a boot. */
+    static List<Problem> keepalivedAfterBoot(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
+        List<IpAddress> own = spec.addresses().stream().map(VipAddress::address).toList();
+        return ofKeepalived.stream()
+                .filter(other -> isSameRouter(spec, other)
+                        || other.addresses().stream().map(VipAddress::address).anyMatch(own::contains))
+                .map(other -> new Problem(
+                        ProblemKind.KEEPALIVED_BESIDE,
+                        spec.name(),
+                        spec.name() + ": keepalived is still enabled; after the next boot its instance " + other.name()
+                                + " fights for the address",
+                        "systemctl disable --now keepalived"))
+                .toList();
+    }
+
+    private static boolean isSameRouter(InstanceSpec one, InstanceSpec other) {
+        return other.interfaceName().equals(one.interfaceName())
+                && other.virtualRouterId() == one.virtualRouterId()
+                && other.family() == one.family();
+    }
+
     /** Whether a keepalived on this host runs the same virtual router. */
     static List<Problem> keepalived(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
         return ofKeepalived.stream()
-                .filter(other -> other.interfaceName().equals(spec.interfaceName())
-                        && other.virtualRouterId() == spec.virtualRouterId()
-                        && other.family() == spec.family())
+                .filter(other -> isSameRouter(spec, other))
                 .map(
                         other -> new Problem(
                                 ProblemKind.KEEPALIVED_BESIDE,

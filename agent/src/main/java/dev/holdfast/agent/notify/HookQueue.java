@@ -9,13 +9,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,9 +26,6 @@ import org.slf4j.LoggerFactory;
  */
 final class HookQueue {
     private static final Logger LOG = LoggerFactory.getLogger(HookQueue.class);
-
-    private static final Pattern IGNORED_FILE =
-            Pattern.compile("^\\.|~$|\\.(?:bak|dpkg-\\w+|rpm(?:new|orig|save)|swp)$");
 
     /** In effect, no timeout. */
     private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
@@ -44,13 +40,15 @@ final class HookQueue {
     private final String subject;
     private final int capacity;
     private final HookCounters counters;
+    private final BooleanSupplier mayForce;
     /** The threads of waiting and running hooks, oldest first. */
     private final Set<Thread> threads = new LinkedHashSet<>();
 
     private Progress last = new Progress();
     private boolean closed;
 
-    HookQueue(String subject, int capacity, HookCounters counters) {
+    HookQueue(String subject, int capacity, HookCounters counters, BooleanSupplier mayForce) {
+        this.mayForce = mayForce;
         this.subject = subject;
         this.capacity = capacity;
         this.counters = counters;
@@ -169,18 +167,9 @@ final class HookQueue {
         }
     }
 
-    /**
-     * Returns the programs of a directory sorted by name, without hidden files and backups of editors or package
-     * managers.
-     */
     private List<Path> programs(Path directory) {
-        try (Stream<Path> files = Files.list(directory)) {
-            List<Path> programs = files.filter(Files::isRegularFile)
-                    .filter(Files::isExecutable)
-                    .filter(file ->
-                            !IGNORED_FILE.matcher(file.getFileName().toString()).find())
-                    .sorted(Comparator.comparing(file -> file.getFileName().toString()))
-                    .toList();
+        try {
+            List<Path> programs = Hook.programsIn(directory);
             counters.forgetRemovedPrograms(subject, directory, programs);
             return programs;
         } catch (IOException | UncheckedIOException e) {
@@ -198,6 +187,7 @@ final class HookQueue {
                 new Command(argv),
                 hook.user(),
                 hook.writers(),
+                mayForce.getAsBoolean(),
                 hook.timeout().orElse(NO_TIMEOUT),
                 result -> report(event, command, result));
     }

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 
 /** Turns transitions into runs of the configured hooks. {@link #transition} never blocks and may be called on the event loop. */
 public final class NotifyHooks {
@@ -16,16 +17,18 @@ public final class NotifyHooks {
     public static final int MAX_HOOKS = 64;
 
     private final int capacity;
+    private final BooleanSupplier mayForce;
     private final HookCounters counters = new HookCounters();
     private final Map<String, HookQueue> queues = new ConcurrentHashMap<>();
     private volatile Map<String, NotifyConfig> hooks = Map.of();
 
-    /** Uses the default limit. */
-    public NotifyHooks() {
-        this(MAX_HOOKS);
+    /** @param mayForce whether a hook that forces a new Swarm cluster may run now */
+    public NotifyHooks(BooleanSupplier mayForce) {
+        this(MAX_HOOKS, mayForce);
     }
 
-    NotifyHooks(int capacity) {
+    NotifyHooks(int capacity, BooleanSupplier mayForce) {
+        this.mayForce = mayForce;
         this.capacity = capacity;
     }
 
@@ -66,7 +69,7 @@ public final class NotifyHooks {
 
     private void add(NotifyEvent event, List<Hook> wanted, List<String> arguments, Duration wait) {
         if (!wanted.isEmpty()) {
-            queues.computeIfAbsent(event.subject(), name -> new HookQueue(name, capacity, counters))
+            queues.computeIfAbsent(event.subject(), name -> new HookQueue(name, capacity, counters, mayForce))
                     .add(event, wanted, arguments, wait);
         }
     }

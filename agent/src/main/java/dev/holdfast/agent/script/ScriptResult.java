@@ -58,14 +58,14 @@ public sealed interface ScriptResult {
     }
 
     /**
-     * The script was not run, because it would run as root and another user can change it.
+     * The script was not run: it forces a new Swarm cluster, or it would run as root and another user can change it.
      *
-     * @param reason who can change what, and how to fix it
+     * @param reason that it was not run, and why
      */
     record Unsafe(String reason) implements ScriptResult {
         @Override
         public String describe() {
-            return "not run as root: " + reason;
+            return reason;
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.script;
 
 import dev.holdfast.agent.config.Command;
+import dev.holdfast.agent.config.ScriptReview;
 import dev.holdfast.agent.config.UnsafeScriptPath;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import java.io.File;
@@ -39,6 +40,7 @@ public final class ScriptRunner {
      *
      * @param user whom to run it as; empty for the agent's own user
      * @param writers who may have write access to it if it runs as root
+     * @param mayForce whether it runs even if it forces a new Swarm cluster
      * @param timeout when it is killed
      * @param outcome receives the result once: when the script exits, or at the timeout, even if the kernel can't kill
      *     it
@@ -49,11 +51,12 @@ public final class ScriptRunner {
             Command command,
             Optional<String> user,
             ScriptWritePolicy writers,
+            boolean mayForce,
             Duration timeout,
             Consumer<? super ScriptResult> outcome)
             throws InterruptedException {
         // Its own thread: a path on a dead mount, or a user in a dead directory service, can block for ever.
-        FutureTask<List<String>> preparation = new FutureTask<>(() -> prepare(command, user, writers));
+        FutureTask<List<String>> preparation = new FutureTask<>(() -> prepare(command, user, writers, mayForce));
         Thread preparer = Thread.ofPlatform().daemon().name("script-start").start(preparation);
         boolean ownGroup = findTool("setsid").isPresent();
         Process process;
@@ -98,14 +101,22 @@ public final class ScriptRunner {
         process.waitFor();
     }
 
-    /** {@return the command line to start, after checking who may change the script} */
-    private static List<String> prepare(Command command, Optional<String> user, ScriptWritePolicy writers)
+    /** {@return the command line to start, after checking what the script does and who may change it} */
+    private static List<String> prepare(
+            Command command, Optional<String> user, ScriptWritePolicy writers, boolean mayForce)
             throws IOException, UnsafeException {
+        // Read at each run: a script can change without a reload.
+        Optional<String> force =
+                mayForce ? Optional.empty() : ScriptReview.of(command).force();
+        if (force.isPresent()) {
+            throw new UnsafeException("not run: " + force.get()
+                    + " forces a new Swarm cluster, and Holdfast heals the Swarm itself [script-not-run]");
+        }
         Posix.User runAs = user(user);
         if (runAs.isRoot() && writers != ScriptWritePolicy.EVERYBODY) {
             UnsafeScriptPath unsafe = UnsafeScriptPath.of(command).orElse(null);
             if (unsafe != null && !writers.accept(unsafe.who())) {
-                throw new UnsafeException(unsafe.text() + "; " + unsafe.remedy());
+                throw new UnsafeException("not run as root: " + unsafe.text() + "; " + unsafe.remedy());
             }
         }
         return commandLine(command, runAs, findTool("setsid"));

@@ -47,6 +47,8 @@ public final class HostProblems {
             WarningReason.SCRIPT_NOT_EXECUTABLE,
             WarningReason.SCRIPT_WRITABLE_BY_OTHERS,
             WarningReason.SCRIPT_FORCES_SWARM,
+            WarningReason.SCRIPT_NOT_RUN,
+            WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
             WarningReason.PATH_RESTRICTED,
             WarningReason.KEY_MISSING,
             WarningReason.USER_MISSING);
@@ -60,6 +62,8 @@ public final class HostProblems {
             ProblemKind.CONFIGURATION_REFUSED,
             ProblemKind.CONFIGURATION,
             ProblemKind.SCRIPT_FORCES_SWARM,
+            ProblemKind.SCRIPT_NOT_RUN,
+            ProblemKind.SCRIPT_ADDRESSES_KEEPALIVED,
             ProblemKind.HOOK_FAILED,
             ProblemKind.HTTP_CLOSED,
             ProblemKind.SWARM_NO_LEADER,
@@ -191,9 +195,12 @@ public final class HostProblems {
         return warnings.stream()
                 .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
                 .map(warning -> new Problem(
-                        warning.reason() == WarningReason.SCRIPT_FORCES_SWARM
-                                ? ProblemKind.SCRIPT_FORCES_SWARM
-                                : ProblemKind.CONFIGURATION,
+                        switch (warning.reason()) {
+                            case SCRIPT_FORCES_SWARM -> ProblemKind.SCRIPT_FORCES_SWARM;
+                            case SCRIPT_NOT_RUN -> ProblemKind.SCRIPT_NOT_RUN;
+                            case SCRIPT_ADDRESSES_KEEPALIVED -> ProblemKind.SCRIPT_ADDRESSES_KEEPALIVED;
+                            default -> ProblemKind.CONFIGURATION;
+                        },
                         warning.position().toString(),
                         warning.message(),
                         "holdfast check " + file))

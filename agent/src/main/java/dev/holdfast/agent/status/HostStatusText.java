@@ -191,7 +191,7 @@ public final class HostStatusText {
 
     private static void swarm(StringBuilder text, JsonNode swarm) {
         if (!swarm.path("enabled").asBoolean()) {
-            text.append("\nSwarm: not watched (swarm.enabled is false)\n");
+            text.append("\nSwarm: not watched (no Docker here yet, or swarm.enabled is false)\n");
             return;
         }
         text.append("\nSwarm: ")

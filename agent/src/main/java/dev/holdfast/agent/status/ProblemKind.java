@@ -37,6 +37,10 @@ public enum ProblemKind {
     CONFIGURATION(Severity.WARNING),
     /** A script forces a new Swarm cluster, which can destroy a healthy one. */
     SCRIPT_FORCES_SWARM(Severity.ERROR),
+    /** A script would force a new Swarm cluster, so none of it runs. */
+    SCRIPT_NOT_RUN(Severity.WARNING),
+    /** A script stops, starts or looks for keepalived, so it no longer does its job. */
+    SCRIPT_ADDRESSES_KEEPALIVED(Severity.ERROR),
     /** A hook failed when it ran last. */
     HOOK_FAILED(Severity.WARNING),
     /** The port for metrics, page and other agents can't be opened. */
@@ -87,7 +91,7 @@ public enum ProblemKind {
     NETWORKD_REMOVES_ADDRESS(Severity.WARNING),
     /** Another router uses the same virtual router id on the same link, for other addresses. */
     VRID_IN_USE(Severity.ERROR),
-    /** A keepalived on this host runs the same virtual router. */
+    /** A keepalived on this host runs the same virtual router, or will after the next boot. */
     KEEPALIVED_BESIDE(Severity.ERROR),
     /** A script or hook is not there. */
     SCRIPT_MISSING(Severity.ERROR),
@@ -97,7 +101,7 @@ public enum ProblemKind {
     SCRIPT_WRITABLE_BY_OTHERS(Severity.ERROR),
     /** A script's user does not exist. */
     USER_UNKNOWN(Severity.ERROR),
-    /** The Swarm is watched, and Docker's socket is not there. */
+    /** Docker is installed or tracked, and its socket is not there. */
     DOCKER_SOCKET_MISSING(Severity.WARNING),
     /** Docker's socket may not be used, or nobody listens there. */
     DOCKER_SOCKET_REFUSED(Severity.ERROR),

@@ -4,13 +4,14 @@ import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
 import dev.holdfast.vrrp.policy.RiseFall;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
  * Runs a script. Reports a result at the timeout even if the kernel can't kill the script, but starts no second copy
  * then.
  */
-record ScriptProbe(ScriptConfig config) implements Probe.Configured {
+record ScriptProbe(ScriptConfig config, BooleanSupplier mayForce) implements Probe.Configured {
     @Override
     public RiseFall.State initialState() {
         return switch (config.init()) {
@@ -26,6 +27,7 @@ record ScriptProbe(ScriptConfig config) implements Probe.Configured {
                 config.command(),
                 config.user(),
                 config.writers(),
+                mayForce.getAsBoolean(),
                 config.timeout(),
                 (ScriptResult result) -> outcome.accept(toProbeResult(result)));
     }

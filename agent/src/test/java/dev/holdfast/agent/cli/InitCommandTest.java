@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.config.ConfigLoader;
+import dev.holdfast.agent.status.HostProblems;
+import dev.holdfast.agent.status.ProblemKind;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -68,6 +70,7 @@ class InitCommandTest {
     @Test
     void aKeepalivedConfIsTakenOver() throws Exception {
         Path script = Files.writeString(folder.resolve("notify.sh"), "docker swarm init --force-new-cluster\n");
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
         Path keepalived = Files.writeString(
                 folder.resolve("keepalived.conf"),
                 KEEPALIVED.replace("interface eth0", "interface eth0\n  notify \"" + script + "\""));
@@ -76,7 +79,9 @@ class InitCommandTest {
         assertThat(init(new Typist(""), keepalived, file)).isEqualTo(ExitCode.DONE);
 
         // What this script does to a healthy Swarm nobody must learn from "holdfast check" alone.
-        assertThat(err.toString()).contains("warning: " + file, "forces a new Swarm cluster");
+        assertThat(err.toString())
+                .contains("hook is not run")
+                .containsOnlyOnce(script + ":1 forces a new Swarm cluster");
         assertThat(out.toString()).contains("Wrote " + file, "systemctl disable --now keepalived");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
@@ -97,6 +102,38 @@ class InitCommandTest {
 
         assertThat(ConfigLoader.loadForCheck(file).config().vrrp().scripts()).isEmpty();
         assertThat(err.toString()).contains("/no/such does not exist");
+    }
+
+    @Test
+    void aCheckThatStopsKeepalivedPassesNeitherInitNorCheck() throws Exception {
+        Path script =
+                Files.writeString(folder.resolve("web.sh"), "#!/bin/sh\npgrep nginx || systemctl stop keepalived\n");
+        Path keepalived = Files.writeString(
+                folder.resolve("keepalived.conf"),
+                "vrrp_script web {\nscript \"/bin/sh " + script + "\"\n}\n"
+                        + KEEPALIVED.replace("interface eth0", "interface eth0\ntrack_script {\nweb\n}"));
+        Path file = folder.resolve("holdfast.conf");
+        CheckCommand check = new CheckCommand(new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NONE));
+
+        assertThat(init(new Typist(""), keepalived, file)).isEqualTo(ExitCode.CONFIGURATION);
+        assertThat(err.toString()).contains("error: ", script + ":2 stops keepalived", "`exit 1`", "without a weight");
+        assertThat(file).doesNotExist();
+        assertThat(check.run(new CommandLine(check.spec()).parseArgs(keepalived.toString())))
+                .isEqualTo(ExitCode.CONFIGURATION);
+        assertThat(HostProblems.ofWarnings(ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), ""))
+                .anyMatch(problem -> problem.kind() == ProblemKind.SCRIPT_ADDRESSES_KEEPALIVED);
+    }
+
+    @Test
+    void keepalivedComesBackIfHoldfastDoesNotStart() throws Exception {
+        List<String> calls = new ArrayList<>();
+        Output output = new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NONE);
+
+        ExitCode result =
+                new KeepalivedSwitch(output, call -> calls.add(call) && !call.equals("restart holdfast")).run();
+
+        assertThat(result).isEqualTo(ExitCode.FAILED);
+        assertThat(calls).endsWith("disable --now holdfast", "enable keepalived", "start keepalived");
     }
 
     private ExitCode init(Terminal terminal, Path keepalived, Path file) {

@@ -25,7 +25,8 @@ public final class ConfigFixtures {
                 Optional.empty(),
                 true,
                 AnnounceRateLimiter.DEFAULT_PER_SECOND,
-                Set.of());
+                Set.of(),
+                false);
     }
 
     public static TrackConfig track(List<TrackerReference> scripts, List<TrackerReference> interfaces) {

@@ -251,27 +251,6 @@ class ConfigHostChecksTest {
     }
 
     @Test
-    void aHookThatForcesANewSwarmIsWarnedAbout() throws ConfigException {
-        Host host = new FakeHost(
-                Set.of("eth0", "eth1"),
-                Set.of("10.0.0.60"),
-                Set.of("checker"),
-                Map.of(
-                        Path.of("/bin/sh"),
-                        "",
-                        Path.of("/etc/holdfast/notify.sh"),
-                        "#!/bin/bash\ndocker swarm init \\\n  --force-new-cluster"),
-                Set.of());
-
-        List<ConfigWarning> warnings = ConfigHostChecks.of(loaded(), host);
-
-        assertThat(warnings).singleElement().satisfies(warning -> {
-            assertThat(warning.reason()).isEqualTo(WarningReason.SCRIPT_FORCES_SWARM);
-            assertThat(warning.key()).isEqualTo("holdfast.vrrp.instances.VI_1.notify.any[0]");
-        });
-    }
-
-    @Test
     void thisHostHasALoopbackAndAShellAndRoot() {
         Host host = Host.ofThisHost();
 

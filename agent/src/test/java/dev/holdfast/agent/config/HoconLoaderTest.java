@@ -157,7 +157,8 @@ class HoconLoaderTest {
                 Optional.empty(),
                 false,
                 1000,
-                Set.of());
+                Set.of(),
+                false);
         SwarmConfig swarm = new SwarmConfig(
                 true,
                 URI.create("tcp://127.0.0.1:2375"),

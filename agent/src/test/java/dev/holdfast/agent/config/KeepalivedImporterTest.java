@@ -429,9 +429,13 @@ class KeepalivedImporterTest {
 
         VrrpConfig vrrp = loaded.config().vrrp();
         assertThat(vrrp.instances().getFirst().track())
-                .isEqualTo(ConfigFixtures.track(
+                .isEqualTo(new TrackConfig(
                         List.of(new TrackerReference("a", -20, true), new TrackerReference("b", 5, false)),
-                        List.of(new TrackerReference("eth1", -10, false), new TrackerReference("eth2", 0, false))));
+                        List.of(new TrackerReference("eth1", -10, false), new TrackerReference("eth2", 0, false)),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        Optional.of(TrackConfig.SwarmTracking.AUTO)));
         assertThat(vrrp.scripts().getFirst().init()).isEqualTo(ScriptConfig.Init.DOWN);
         assertThat(vrrp.scripts().get(1).command()).isEqualTo(Command.of("/usr/bin/env", "killall", "-0", "haproxy"));
         assertThat(vrrp.scripts().get(1).timeout()).isEqualTo(Duration.ofMillis(500));

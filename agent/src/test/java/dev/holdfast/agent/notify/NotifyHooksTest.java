@@ -37,7 +37,7 @@ class NotifyHooksTest {
     @BeforeEach
     void start() {
         log = folder.resolve("log");
-        notifier = new NotifyHooks(20);
+        notifier = new NotifyHooks(20, () -> false);
     }
 
     @AfterEach
@@ -235,7 +235,7 @@ class NotifyHooksTest {
 
     @Test
     void whenTooManyHooksHangTheOldestIsEndedSoThatTheLastStateArrives() throws Exception {
-        notifier = new NotifyHooks(2);
+        notifier = new NotifyHooks(2, () -> false);
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 new NotifyConfig(

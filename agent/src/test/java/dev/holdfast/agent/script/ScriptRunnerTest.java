@@ -64,6 +64,7 @@ class ScriptRunnerTest {
                             sh("exit 0"),
                             Optional.of("nobody"),
                             ScriptWritePolicy.EVERYBODY,
+                            false,
                             Duration.ofSeconds(1),
                             results::add);
                 } catch (InterruptedException e) {
@@ -101,7 +102,8 @@ class ScriptRunnerTest {
     @Test
     void aUserThatDoesNotExistIsSaidSo() throws InterruptedException {
         AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(sh("exit 0"), Optional.of("nobody-of-that-name"), ScriptWritePolicy.GROUP, LONG, result::set);
+        ScriptRunner.run(
+                sh("exit 0"), Optional.of("nobody-of-that-name"), ScriptWritePolicy.GROUP, false, LONG, result::set);
         assertThat(result.get().success()).isFalse();
         assertThat(result.get().describe()).contains("no user \"nobody-of-that-name\"");
     }
@@ -115,6 +117,7 @@ class ScriptRunnerTest {
                 sh("[ $(id -u) = " + nobody.uid() + " ] && [ $(id -g) = " + nobody.gid() + " ]"),
                 Optional.of("nobody"),
                 ScriptWritePolicy.GROUP,
+                false,
                 LONG,
                 result::set);
         assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, ""));
@@ -174,7 +177,12 @@ class ScriptRunnerTest {
         assumeTrue(Posix.effectiveUser() == 0, "only root can become somebody else");
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(
-                sh("echo me >/dev/stderr && exit 5"), Optional.of("nobody"), ScriptWritePolicy.ROOT, LONG, result::set);
+                sh("echo me >/dev/stderr && exit 5"),
+                Optional.of("nobody"),
+                ScriptWritePolicy.ROOT,
+                false,
+                LONG,
+                result::set);
         assertThat(result.get()).isEqualTo(new ScriptResult.Exited(5, "me"));
     }
 
@@ -187,18 +195,19 @@ class ScriptRunnerTest {
         Command command = Command.of(script.toString());
 
         assertThat(run(command, LONG))
-                .isEqualTo(new ScriptResult.Unsafe("any user can change " + script + "; chmod o-w " + script));
+                .isEqualTo(new ScriptResult.Unsafe(
+                        "not run as root: any user can change " + script + "; chmod o-w " + script));
         assertThat(run(sh(script + " >/dev/null"), LONG)).isInstanceOf(ScriptResult.Unsafe.class);
         AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(command, Optional.of("nobody"), ScriptWritePolicy.ROOT, LONG, result::set);
+        ScriptRunner.run(command, Optional.of("nobody"), ScriptWritePolicy.ROOT, false, LONG, result::set);
         assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, ""));
-        ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.EVERYBODY, LONG, result::set);
+        ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.EVERYBODY, false, LONG, result::set);
         assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, ""));
     }
 
     private static ScriptResult run(Command command, Duration limit) throws InterruptedException {
         AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.GROUP, limit, result::set);
+        ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.GROUP, false, limit, result::set);
         return result.get();
     }
 
@@ -227,6 +236,7 @@ class ScriptRunnerTest {
                         sh("echo $$ >$1; sleep 600", pid.toString()),
                         Optional.empty(),
                         ScriptWritePolicy.GROUP,
+                        false,
                         Duration.ofSeconds(4),
                         outcome::complete);
             } catch (InterruptedException e) {

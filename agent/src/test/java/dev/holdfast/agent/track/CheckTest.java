@@ -50,7 +50,8 @@ class CheckTest {
     private static final Duration SHORT = Duration.ofMillis(300);
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Trackers trackers =
+            new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false), () -> false);
 
     @AfterEach
     void end() {

@@ -34,7 +34,8 @@ class FileTrackerTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Trackers trackers =
+            new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false), () -> false);
 
     @AfterEach
     void end() {

@@ -38,7 +38,8 @@ class TrackersTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Trackers trackers =
+            new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false), () -> false);
 
     @AfterEach
     void end() {

@@ -1,0 +1,179 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Hosts that run keepalived get the package, and somebody presses Enter at each question of {@code holdfast init}.
+ * {@code -Dholdfast.switch.conf=FILE} and {@code -Dholdfast.switch.notify=FILE} try other files of the same form.
+ */
+@EndToEnd
+@Tag("soak")
+@Timeout(1200)
+class SwitchFromKeepalivedTest {
+    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration HEALED = Duration.ofMinutes(4);
+    private static final String NOTIFY = "/etc/keepalived/notify.sh";
+    private static final String HOOK_LOG = "/var/log/qube/kpld.log";
+
+    @TempDir
+    private static Path folder;
+
+    private static Path deb;
+    private static Path root;
+
+    @BeforeAll
+    static void build() throws IOException {
+        deb = DebianPackageTest.build("0.1.0", folder);
+        root = DebianRoot.of("trixie", "keepalived", "net-tools");
+    }
+
+    @Test
+    void oneLostHostCausesNoForceAndTwoAreHealed(Lab lab) throws IOException {
+        SwarmCluster swarm = SwarmCluster.start(lab, 3, 0);
+        List<Debian> hosts = new ArrayList<>();
+        for (Dockerd engine : swarm.managers()) {
+            hosts.add(withKeepalived(Debian.bootBeside(engine, lab, root), 100 - 10 * hosts.size()));
+        }
+        Dockerd first = swarm.managers().get(0);
+        Dockerd second = swarm.managers().get(1);
+        Dockerd third = swarm.managers().get(2);
+        lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+        for (Debian host : hosts.reversed()) {
+            assertThat(init(host)).contains("forces a new Swarm cluster", "hook is not run", "echo (notify.sh:");
+            // keepalived did run the hook.
+            host.run("rm", HOOK_LOG).orThrow();
+        }
+        for (Debian host : hosts) {
+            Await.until(
+                    "the agent to see the Swarm",
+                    SOON,
+                    () -> host.run("holdfast", "heal", "status").out().contains("HAS_LEADER"));
+        }
+        lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+        assertThat(swarm.awaitWhole(SOON)).isEqualTo(first);
+
+        first.host().link().unplug();
+
+        lab.awaitSoleHolder(second.host(), Router.VIP, SOON);
+        SwarmCluster.awaitLeader(List.of(second, third), SOON);
+        Await.holdsFor("no force", Duration.ofSeconds(30), () -> swarm.forceCalls() == 0);
+        first.host().link().plug();
+        swarm.awaitWhole(HEALED);
+        lab.awaitSoleHolder(first.host(), Router.VIP, HEALED);
+        assertThat(swarm.forceCalls()).isZero();
+
+        // While every service runs, healing is in no hurry. So one runs only on the hosts that get lost.
+        third.docker("node", "update", "--availability", "pause", "m3");
+        Swarm.createService(third, "app", 1);
+        Await.until("app to run", SOON, () -> runsApp(first) || runsApp(second));
+        third.docker("node", "update", "--availability", "active", "m3");
+        SwarmCluster.Contents before = SwarmCluster.Contents.of(third);
+        Await.holdsFor("the agents to have time to see it", Duration.ofSeconds(20), () -> !runsApp(third));
+
+        first.host().link().unplug();
+        second.host().link().unplug();
+
+        lab.awaitSoleHolder(third.host(), Router.VIP, SOON);
+        try {
+            Await.until("app to run on the last host", HEALED, () -> runsApp(third) && Swarm.leads(third));
+        } catch (LabException e) {
+            throw new LabException(
+                    hosts.getLast().run("holdfast", "heal", "status").out(), e);
+        }
+        assertThat(swarm.forceCalls()).isOne();
+        assertThat(SwarmCluster.Contents.of(third)).isEqualTo(before);
+        assertThat(hosts).noneMatch(host -> host.run("test", "-e", HOOK_LOG).ok());
+    }
+
+    @Test
+    void withoutDockerNothingIsWrongUntilKeepalivedIsEnabledAgain(Lab lab) throws IOException {
+        Debian host = Debian.boot(lab.host("a"), lab, root);
+        host.write("/etc/keepalived/keepalived.conf", conf(100).replaceFirst("notify \".*", ""));
+        init(host);
+        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+
+        assertThat(host.run("holdfast", "status").out()).contains("MASTER").doesNotContain("error", "DOCKER_DOWN");
+        assertThat(host.run("holdfast", "doctor").out()).doesNotContain("error", "docker-", "keepalived-beside");
+
+        host.run("systemctl", "enable", "keepalived").orThrow();
+        assertThat(host.run("holdfast", "doctor").out()).contains("keepalived is still enabled");
+    }
+
+    @Test
+    void aSwarmThatComesLaterIsTrackedWithNoEdit(Lab lab) throws IOException {
+        Dockerd engine = Dockerd.start(lab.host("a"), lab);
+        engine.stop();
+        Debian host = Debian.bootBeside(engine, lab, root);
+        host.write("/etc/keepalived/keepalived.conf", conf(100).replaceFirst("notify \".*", ""));
+        init(host);
+        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+
+        engine.restart(lab);
+        Swarm.ofManagers(List.of(engine));
+        Await.until(
+                "the agent to see the Swarm",
+                SOON,
+                () -> host.run("holdfast", "heal", "status").out().contains("HAS_LEADER"));
+        assertThat(host.run("journalctl", "--unit", "holdfast").out())
+                .contains("Entering MASTER")
+                .doesNotContain("Entering FAULT");
+
+        engine.stop();
+        Await.until("the address to leave", SOON, () -> !host.host().holds(Router.VIP));
+    }
+
+    private static boolean runsApp(Dockerd engine) {
+        return engine.get("/containers/json").toString().contains("\"/app.1.");
+    }
+
+    private static String conf(int priority) throws IOException {
+        return Files.readString(Path.of(System.getProperty(
+                        "holdfast.switch.conf", "../agent/src/test/resources/keepalived/production.conf")))
+                .replace("wlan0", "eth0")
+                .replace("192.168.37.5/22", Router.VIP + "/24")
+                .replace("priority 100", "priority " + priority)
+                .replace("state MASTER", priority == 100 ? "state MASTER" : "state BACKUP");
+    }
+
+    private static Debian withKeepalived(Debian host, int priority) throws IOException {
+        String other = System.getProperty("holdfast.switch.notify");
+        host.write("/etc/keepalived/keepalived.conf", conf(priority));
+        host.write(NOTIFY, other != null ? Files.readString(Path.of(other)) : """
+                #!/bin/sh
+                echo "$*" >> %s
+                [ "$3" = MASTER ] || exit 0
+                docker node ls | grep -q Leader || docker swarm init --force-new-cluster --advertise-addr eth0
+                """.formatted(HOOK_LOG));
+        host.run(
+                        "sh",
+                        "-ec",
+                        "docker node ls; chmod +x " + NOTIFY
+                                + "; mkdir /var/log/qube; systemctl enable --now keepalived")
+                .orThrow();
+        return host;
+    }
+
+    /** Installs the package and returns what init said. script(1) gives it a terminal. */
+    private static String init(Debian host) throws IOException {
+        DebianPackageTest.install(host, deb);
+        String said = host.run("sh", "-c", "printf '\\n\\n' | script -qec 'holdfast init' /dev/null")
+                .orThrow()
+                .out();
+        assertThat(host.property("keepalived", "UnitFileState")).as(said).isEqualTo("disabled");
+        assertThat(host.property("keepalived", "ActiveState")).isEqualTo("inactive");
+        assertThat(host.property("holdfast", "ActiveState")).isEqualTo("active");
+        return said;
+    }
+}
