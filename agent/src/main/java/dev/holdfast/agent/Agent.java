@@ -24,6 +24,7 @@ import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.agent.notify.NotifyHooks;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.HoldfastVersion;
+import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.status.Timeline;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.track.Trackers;
@@ -32,10 +33,9 @@ import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.SwarmHealer;
-import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.vrrp.engine.VrrpEngine;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -109,7 +109,6 @@ public final class Agent {
             new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::isInDoubt);
     private final StatusViews views;
     private final FirewallProbes probes;
-    private final HttpShutdownNotices goodbyes = new HttpShutdownNotices(this::managers, System::nanoTime);
     private final StatusPageFeed statusFeed;
     private final ServerSentEvents streams;
     private final Lazy<HttpPages> pages;
@@ -136,34 +135,17 @@ public final class Agent {
         this.runDir = runDir;
         this.stateDir = stateDir;
         this.probes = new FirewallProbes(() -> this.config, swarmPolls::latest);
-        this.views = new StatusViews(this::status, () -> this.config, swarmPolls, stateDir);
+        this.views = new StatusViews(this::status, () -> this.config, swarmPolls, this::otherAgents);
         this.statusFeed = new StatusPageFeed(views);
         this.streams = new ServerSentEvents(statusFeed);
-        this.pages =
-                new Lazy<>(() -> new HttpPages(views, statusFeed, probes, goodbyes, () -> this.config, () -> applied));
+        this.pages = new Lazy<>(() -> new HttpPages(views, statusFeed, () -> this.config, () -> applied));
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, this::scriptsMayForce);
         this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engines.apply(transitions);
-        Lazy<HttpStatusProbe> probe = new Lazy<>(() -> new HttpStatusProbe(views, StateFolder.in(stateDir)));
         this.swarm = new SwarmSupervisor(
-                stateDir,
-                mastership,
-                new HealEventForwarder(swarmPolls, timeline),
-                this::otherAgents,
-                new Peers.PublicStatusProbe() {
-                    @Override
-                    public List<AgentReport> ask(List<Manager> managers) {
-                        return probe.get().ask(managers);
-                    }
-
-                    @Override
-                    public @Nullable String expectedBack(Manager manager, long lostNanos) {
-                        return goodbyes.expectedBack(manager, lostNanos);
-                    }
-                },
-                this::rivals);
-        this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, swarm::answer, stateDir);
+                stateDir, mastership, new HealEventForwarder(swarmPolls, timeline), this::otherAgents, this::rivals);
+        this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::answer, stateDir);
     }
 
     /**
@@ -239,16 +221,7 @@ public final class Agent {
         events.serve(runDir.listen(RunDir.eventSocket(runDir.path())));
         control = ControlServer.open(
                 runDir,
-                ControlCommands.handlers(
-                        views,
-                        () -> config,
-                        engine,
-                        swarm,
-                        swarmPolls,
-                        peers,
-                        probes,
-                        this::reload,
-                        this::onHandedOver));
+                ControlCommands.handlers(views, () -> config, engine, swarm, swarmPolls, peers, probes, this::reload));
         http = new HttpApi(config.http().listen(), pages.get(), streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);
@@ -261,6 +234,9 @@ public final class Agent {
         swarm.watchClosely(wanted.vrrp().tracksSwarm());
         swarm.apply(wanted.swarm(), wanted.managers());
         peers.apply(wanted);
+        if (!wanted.peers().isOn()) {
+            LOG.info("{}. To change that: {}", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN.replace("\n", "; "));
+        }
     }
 
     /** A refusal is only a warning: VRRP works without real-time scheduling unless all CPUs are busy. */
@@ -393,7 +369,6 @@ public final class Agent {
         LOG.info("Leaving");
         source.close();
         trackers.close();
-        List<Manager> managers = managers();
         // An agent that is stopping must not force a Swarm.
         swarm.close();
         peers.close();
@@ -404,7 +379,6 @@ public final class Agent {
         }
         applied = false;
         views.close();
-        sendGoodbye(HttpShutdownNotices.SHUTDOWN, managers);
         try {
             notifier.close(STOP_HOOKS_TIMEOUT);
         } catch (InterruptedException e) {
@@ -474,20 +448,12 @@ public final class Agent {
                 : plain;
     }
 
-    private List<Manager> managers() {
-        return swarm.status().map(HealStatus::managers).orElse(List.of());
-    }
-
-    private void onHandedOver() {
-        peers.announceHandOver();
-        sendGoodbye(HttpShutdownNotices.HANDOVER, managers());
-    }
-
-    /** Sends the goodbye over HTTP. Does nothing if the channel is on, because the channel sends its own. */
-    private void sendGoodbye(String kind, List<Manager> managers) {
-        if (!config.peers().isOn() && managers.size() > 1) {
-            HttpShutdownNotices.send(kind, managers, config.http().listen().getPort());
-        }
+    private PeerReply answer(String from, PeerRequest request) {
+        return switch (request) {
+            case PeerRequest.Status status -> views.answer(status);
+            case PeerRequest.Probe probe -> probes.answer(probe);
+            default -> swarm.answer(from, request);
+        };
     }
 
     private boolean isHttpOpen() {

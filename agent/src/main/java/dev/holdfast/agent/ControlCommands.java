@@ -15,8 +15,6 @@ import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.docker.DockerPlacements;
-import java.io.IOException;
-import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,15 +34,14 @@ final class ControlCommands {
             LatestSwarmSnapshot swarmPolls,
             PeerChannelWiring peers,
             FirewallProbes probes,
-            Supplier<ReloadResult> reload,
-            Runnable onHandedOver) {
+            Supplier<ReloadResult> reload) {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::managers).handlers());
         commands.put("status", _ -> required(views.own()));
         commands.put("status-all", _ -> required(views.all()));
         commands.put("test", _ -> {
             ObjectNode result = TestCommandHandler.run(
-                    () -> views.ask(List.of()),
+                    () -> views.all().orElseGet(JsonNodeFactory.instance::objectNode),
                     swarmPolls.latest(),
                     config.get().swarm().dockerHost(),
                     peers.peers(),
@@ -55,18 +52,9 @@ final class ControlCommands {
             }
             return result;
         });
-        commands.put(
-                "forget",
-                request -> JsonNodeFactory.instance
-                        .objectNode()
-                        .put("known", views.hosts().forget(request.path("host").asText())));
-        commands.put(
-                "probe",
-                _ -> probes.measure(
-                        required(views.all()),
-                        (local, remote, request) -> askToProbe(config.get(), local, remote, request)));
+        commands.put("probe", _ -> probes.measure(required(views.all()), peers.peers()));
         commands.put("whatif", request -> whatIf(request.path("lose").asText(), views, config.get(), swarm));
-        commands.put("handover", new HandoverHandler(engine::handOver, onHandedOver)::handle);
+        commands.put("handover", new HandoverHandler(engine::handOver, peers::announceHandOver)::handle);
         commands.put("reload", _ -> toJson(reload.get()));
         return commands;
     }
@@ -84,6 +72,10 @@ final class ControlCommands {
 
     private static ObjectNode whatIf(String lost, StatusViews views, HoldfastConfig config, SwarmSupervisor swarm)
             throws ControlException, InterruptedException {
+        if (!config.peers().isOn()) {
+            throw new ControlException(
+                    "a forecast needs the other agents, and this one has no secret; see: holdfast status");
+        }
         Placements placements = swarm.status()
                                 .filter(seen -> seen.state() == SwarmState.HAS_LEADER)
                                 .isPresent()
@@ -96,12 +88,5 @@ final class ControlCommands {
         } catch (IllegalArgumentException e) {
             throw new ControlException(String.valueOf(e.getMessage()));
         }
-    }
-
-    private static ObjectNode askToProbe(HoldfastConfig config, InetAddress local, InetAddress remote, String request)
-            throws IOException {
-        return new AgentHttpClient(StatusViews.PEER_TIMEOUT, 16 << 10, 1)
-                .get(local, remote, config.http().listen().getPort(), "/api/v1/probe", "Holdfast-Probe: " + request)
-                .body();
     }
 }

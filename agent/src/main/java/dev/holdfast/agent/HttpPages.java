@@ -1,12 +1,8 @@
 package dev.holdfast.agent;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.http.HttpApi.Pages;
 import dev.holdfast.agent.metrics.AgentMetrics;
-import dev.holdfast.agent.status.StatusJson;
-import java.net.InetAddress;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -17,25 +13,13 @@ final class HttpPages implements Pages {
 
     private final StatusViews views;
     private final StatusPageFeed statusFeed;
-    private final FirewallProbes probes;
-    private final HttpShutdownNotices goodbyes;
-    private final Supplier<HoldfastConfig> config;
     private final BooleanSupplier ready;
     private final Lazy<AgentMetrics> metrics;
 
     /** @param ready whether the engine runs what is configured */
-    HttpPages(
-            StatusViews views,
-            StatusPageFeed statusFeed,
-            FirewallProbes probes,
-            HttpShutdownNotices goodbyes,
-            Supplier<HoldfastConfig> config,
-            BooleanSupplier ready) {
+    HttpPages(StatusViews views, StatusPageFeed statusFeed, Supplier<HoldfastConfig> config, BooleanSupplier ready) {
         this.views = views;
         this.statusFeed = statusFeed;
-        this.probes = probes;
-        this.goodbyes = goodbyes;
-        this.config = config;
         this.ready = ready;
         this.metrics = new Lazy<>(() -> new AgentMetrics(
                 views::snapshot,
@@ -67,39 +51,10 @@ final class HttpPages implements Pages {
     }
 
     @Override
-    public Page minimalStatus() {
-        return views.own()
-                .map(StatusJson::minimal)
-                .map(HttpPages::json)
-                .orElseGet(() -> unavailable(EVENT_LOOP_UNRESPONSIVE));
-    }
-
-    @Override
-    public Page hosts(InetAddress from, String node) {
-        views.hosts().recordContact(from, node);
-        if (!node.isEmpty()) {
-            goodbyes.forgetShutdown(from);
-        }
-        return json(views.hosts().toJson(config.get().node()));
-    }
-
-    @Override
-    public Page goodbye(InetAddress from, String kind) {
-        goodbyes.receive(from, kind);
-        return json(
-                JsonNodeFactory.instance.objectNode().put("node", config.get().node()));
-    }
-
-    @Override
-    public Page probe(InetAddress local, InetAddress from, String request) {
-        return json(probes.answer(local, from, request));
-    }
-
-    @Override
     public Page cluster() {
         try {
             return statusFeed
-                    .complete(StatusViews.PEER_TIMEOUT.multipliedBy(2))
+                    .complete(ClusterStatusCollector.TIMEOUT.multipliedBy(2))
                     .map(version -> json(version.json()))
                     .orElseGet(() -> unavailable("not known yet"));
         } catch (InterruptedException e) {

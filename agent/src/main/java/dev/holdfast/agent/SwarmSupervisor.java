@@ -33,7 +33,6 @@ import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.peer.Peers.PublicStatusProbe;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
@@ -76,7 +75,6 @@ final class SwarmSupervisor implements AutoCloseable {
     private final MasterStateTracker mastership;
     private final HealListener listener;
     private final Supplier<Peers> peers;
-    private final PublicStatusProbe statusProbe;
     private final Supplier<List<InetAddress>> rivals;
     private @Nullable SwarmHealer healer;
     private @Nullable Keepers keepers;
@@ -89,7 +87,6 @@ final class SwarmSupervisor implements AutoCloseable {
      *
      * @param listener receives each poll result
      * @param peers the other agents; called each time the healer starts
-     * @param statusProbe asks the other agents over plain HTTP
      * @param rivals the routers that advertise although this host is MASTER
      */
     SwarmSupervisor(
@@ -97,14 +94,12 @@ final class SwarmSupervisor implements AutoCloseable {
             MasterStateTracker mastership,
             HealListener listener,
             Supplier<Peers> peers,
-            PublicStatusProbe statusProbe,
             Supplier<List<InetAddress>> rivals) {
         this.rivals = rivals;
         this.stateDir = stateDir;
         this.mastership = mastership;
         this.listener = listener;
         this.peers = peers;
-        this.statusProbe = statusProbe;
     }
 
     /** Starts, reconfigures or stops the healer to match the configuration. */
@@ -203,7 +198,6 @@ final class SwarmSupervisor implements AutoCloseable {
                 HealClock.system(),
                 RandomGenerator.getDefault(),
                 peers.get(),
-                statusProbe,
                 HostUptime.ofThisHost(),
                 SwarmSupervisor::runCommand);
     }

@@ -54,7 +54,7 @@ final class TestCommandHandler {
     }
 
     /**
-     * Combines this host's checks with those of the other agents. Agents on the channel check again now; others report their last check.
+     * Combines this host's checks with those of the other agents. They check again now.
      *
      * @param snapshot the latest snapshot of the Swarm; empty if it is not watched
      * @return {@code whole} (no fault), {@code complete} (nothing left out), and {@code checks}, each with {@code good},

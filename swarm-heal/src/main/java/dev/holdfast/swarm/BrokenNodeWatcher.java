@@ -18,15 +18,12 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Gathers the input for a {@link BrokenNodeDiagnosis}, and logs each new diagnosis. Healer thread only. */
 final class BrokenNodeWatcher {
 
-    private static final Duration ASK_EVERY = Duration.ofSeconds(30);
     /** After a force, an engine can look like a worker for most of a minute before it leads. */
     private static final Duration FORCE_SETTLE_TIME = Duration.ofMinutes(2);
 
@@ -36,19 +33,12 @@ final class BrokenNodeWatcher {
     private final HealDependencies dependencies;
     private final EngineWatcher engine;
     private final RestoredBackupDetector backupDetector;
-    private final Executor executor;
     private @Nullable BrokenNodeDiagnosis latest;
-    /** Reports fetched over plain HTTP while there is a diagnosis. */
-    private volatile List<AgentReport> reports = List.of();
 
-    private @Nullable Long askedNanos;
-    private @Nullable SwarmState state;
-
-    BrokenNodeWatcher(HealDependencies dependencies, EngineWatcher engine, StateFolder folder, Executor executor) {
+    BrokenNodeWatcher(HealDependencies dependencies, EngineWatcher engine, StateFolder folder) {
         this.backupDetector = new RestoredBackupDetector(dependencies.gateway(), engine, folder);
         this.dependencies = dependencies;
         this.engine = engine;
-        this.executor = executor;
     }
 
     /** {@return the current diagnosis, or null} */
@@ -65,28 +55,14 @@ final class BrokenNodeWatcher {
      */
     void polled(SwarmSnapshot snapshot, Set<InetAddress> vips, ForceAttempts attempts) {
         backupDetector.saveLastIndex(snapshot);
-        if (snapshot.state() != state) {
-            // If this node has lost its leader, the other agents' reports may be out of date.
-            state = snapshot.state();
-            reports = List.of();
-            askedNanos = null;
-        }
         BrokenNodeDiagnosis before = latest;
         BrokenNodeDiagnosis now = BrokenNodeDiagnosis.of(snapshot, nodeFacts(snapshot, vips, attempts));
         latest = now;
         if (now == null) {
-            reports = List.of();
-            askedNanos = null;
             return;
         }
         if (before == null || !now.steps().equals(before.steps())) {
             LOG.warn("Swarm: {} [{}]; to fix it: {}", now.text(), now.reason().label(), String.join("; ", now.steps()));
-        }
-        Long asked = askedNanos;
-        if (asked == null || snapshot.observedNanos() - asked >= ASK_EVERY.toNanos()) {
-            askedNanos = snapshot.observedNanos();
-            List<Manager> others = engine.managers();
-            executor.execute(() -> reports = dependencies.statuses().ask(others));
         }
     }
 
@@ -110,7 +86,7 @@ final class BrokenNodeWatcher {
                 engine.dataFolder());
     }
 
-    /** Without the channel, a manager does not learn the epoch of another one's force. So the index counts too. */
+    /** A manager may not have learned the epoch of another one's force. So the index counts too. */
     private boolean mayBeAsNew(StateVersion other) {
         StateVersion own = engine.stateVersion();
         return other.compareTo(own) >= 0 || other.index() >= own.index();
@@ -142,9 +118,7 @@ final class BrokenNodeWatcher {
         if (snapshot.state() == SwarmState.HAS_LEADER) {
             return "";
         }
-        return Stream.concat(
-                        dependencies.peers().heardWithin(SwarmSnapshot.MAX_AGE, snapshot.observedNanos()).stream(),
-                        reports.stream())
+        return dependencies.peers().heardWithin(SwarmSnapshot.MAX_AGE, snapshot.observedNanos()).stream()
                 .filter(report -> wanted.test(report) && engine.isSameCluster(report))
                 .map(AgentReport::agent)
                 .findFirst()

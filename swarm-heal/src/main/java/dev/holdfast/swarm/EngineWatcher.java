@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Polls the engine and remembers its state, the managers and whether it has just started. Healer thread only, except
- * {@link #latest()} and {@link #lastListedManagers()}.
+ * {@link #latest()}.
  */
 final class EngineWatcher {
     /** After this time a slow router no longer explains a missing address. */
@@ -363,14 +363,5 @@ final class EngineWatcher {
         }
         List<Manager> before = known.managersFor(nodeId());
         return snapshot.state() == SwarmState.HAS_LEADER || before.isEmpty() ? snapshot.managers() : before;
-    }
-
-    /** {@return the managers of the latest poll; those that a leader listed last, if the engine is down} */
-    List<Manager> lastListedManagers() {
-        SwarmHealer.Poll poll = latest;
-        KnownManagers saved = known;
-        return poll == null || poll.snapshot().state() == SwarmState.DOCKER_DOWN
-                ? saved.managersFor(saved.nodeId())
-                : poll.snapshot().managers();
     }
 }

@@ -62,7 +62,6 @@ final class EvidenceGatherer {
     /** The probes read it on their own threads. */
     private final Set<Route> workingRoutes = ConcurrentHashMap.newKeySet();
 
-    private final Map<String, Long> epochsWithLeader = new ConcurrentHashMap<>();
     private @Nullable Long learnedNanos;
     private final HealDependencies dependencies;
     private final Executor executor;
@@ -86,11 +85,6 @@ final class EvidenceGatherer {
     @Nullable
     Evidence latest() {
         return latest;
-    }
-
-    /** {@return the epochs that the managers' agents last reported while this node had a leader, by node id} */
-    Map<String, Long> epochsWithLeader() {
-        return epochsWithLeader;
     }
 
     /** Drops the latest result but keeps the sightings. */
@@ -173,7 +167,7 @@ final class EvidenceGatherer {
     }
 
     /**
-     * While there is a leader, learns the epochs and the other addresses of the managers' agents, and which managers answer over a non-Swarm interface.
+     * While there is a leader, learns which managers answer over a non-Swarm interface.
      */
     void learn(@Nullable SwarmSnapshot snapshot) {
         if (snapshot == null || snapshot.state() != SwarmState.HAS_LEADER) {
@@ -185,14 +179,6 @@ final class EvidenceGatherer {
             return;
         }
         learnedNanos = snapshot.observedNanos();
-        epochsWithLeader
-                .keySet()
-                .retainAll(snapshot.managers().stream().map(Manager::id).toList());
-        executor.execute(() -> dependencies
-                .statuses()
-                .ask(snapshot.managers())
-                .forEach(report ->
-                        epochsWithLeader.put(report.nodeId(), report.lineage().epoch())));
         for (Manager manager : snapshot.reachedManagers()) {
             Endpoint endpoint = manager.endpoint();
             Route route =

@@ -22,7 +22,6 @@ import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.ForceAttempts;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseStore;
@@ -38,7 +37,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -79,7 +77,6 @@ final class HealCycle {
     private final HealDependencies dependencies;
     private final HealClock clock;
     private final StateFolder folder;
-    private final Executor executor;
     /** Updates the status around slow calls. */
     private final Runnable updateStatus;
 
@@ -113,7 +110,6 @@ final class HealCycle {
         this.dependencies = dependencies;
         this.clock = dependencies.clock();
         this.folder = journal.folder();
-        this.executor = executor;
         this.updateStatus = updateStatus;
         this.recorder = recorder;
         this.engine = engine;
@@ -123,7 +119,7 @@ final class HealCycle {
         this.proposer = new Proposer(dependencies.peers(), promises, clock, dependencies.random(), executor);
         this.services = new ServiceWatcher(
                 dependencies.services(), dependencies.peers(), dependencies.managers(), folder, clock, executor);
-        this.diagnoses = new BrokenNodeWatcher(dependencies, engine, folder, executor);
+        this.diagnoses = new BrokenNodeWatcher(dependencies, engine, folder);
         this.overlayRecovery = new OverlayNetworkRecovery(dependencies, engine, folder, journal);
         this.restarter = new EngineRestarter(dependencies, engine, services, journal, executor, updateStatus);
         this.journal = journal;
@@ -225,13 +221,10 @@ final class HealCycle {
     private void probe(Authority authority, boolean requestHeal) {
         HealConfig heal = authority.config().heal();
         RaftMembership membership = engine.membership();
-        CompletableFuture<List<AgentReport>> httpReports = CompletableFuture.supplyAsync(
-                        () -> dependencies.statuses().ask(membership.others()), executor)
-                .exceptionally(_ -> List.of());
         probeNetwork(heal, membership, peers.present());
         // The agent that is asked may not see what hides the managers here.
         boolean mayAsk = requestHeal && !Conditions.mayHideQuorum(situation(authority));
-        peers.consult(heal, mayAsk, httpReports.join(), evidence.epochsWithLeader());
+        peers.consult(heal, mayAsk);
         if (peers.latest().reports().stream().anyMatch(report -> report.state() == SwarmState.HAS_LEADER)) {
             engine.leaderSeenElsewhere();
         }
@@ -270,7 +263,6 @@ final class HealCycle {
             Endpoint endpoint = manager.endpoint();
             String why =
                     endpoint == null ? null : agents.get(dependencies.peers().agentAt(endpoint));
-            why = why != null ? why : dependencies.statuses().expectedBack(manager, lostNanos);
             if (why != null) {
                 expected.put(manager.id(), why);
             }

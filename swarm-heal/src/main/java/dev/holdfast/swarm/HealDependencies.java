@@ -24,7 +24,6 @@ import java.util.random.RandomGenerator;
  * @param clock time
  * @param random jitter
  * @param peers the other agents, over the channel
- * @param statuses the other agents, over plain HTTP
  * @param uptime the time since this host booted
  * @param commands runs a command from the configuration: the absolute path of a program and its arguments, for two
  *     minutes at most
@@ -38,6 +37,5 @@ public record HealDependencies(
         HealClock clock,
         RandomGenerator random,
         Peers peers,
-        Peers.PublicStatusProbe statuses,
         HostUptime uptime,
         Function<List<String>, ApiReply<String>> commands) {}

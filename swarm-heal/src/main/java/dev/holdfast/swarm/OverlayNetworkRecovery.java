@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -203,8 +202,7 @@ final class OverlayNetworkRecovery {
     }
 
     /**
-     * Whether a quorum of the former managers answers, or an agent sees a leader of this Swarm. Asks over the channel and over plain HTTP: a forged
-     * report can only prevent a force.
+     * Whether a quorum of the former managers answers, or an agent sees a leader of this Swarm.
      */
     private boolean mayHaveLeaderElsewhere() {
         List<Manager> before;
@@ -224,9 +222,7 @@ final class OverlayNetworkRecovery {
             return true;
         }
         List<String> ids = before.stream().map(Manager::id).toList();
-        return Stream.concat(
-                        dependencies.peers().heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream(),
-                        dependencies.statuses().ask(before).stream())
+        return dependencies.peers().heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream()
                 .filter(report -> engine.isSameCluster(report) || ids.contains(report.nodeId()))
                 .anyMatch(report -> report.state() == SwarmState.HAS_LEADER);
     }

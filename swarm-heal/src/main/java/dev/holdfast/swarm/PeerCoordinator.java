@@ -21,7 +21,6 @@ import dev.holdfast.swarm.services.ReportedServices;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -94,8 +93,8 @@ final class PeerCoordinator {
     }
 
     /**
-     * {@return whether the Swarm does not need this host as MASTER} Another agent sees a leader, or is MASTER and can heal. Asks over HTTP too, for
-     * two seconds at most. May be called from any thread.
+     * {@return whether the Swarm does not need this host as MASTER} Another agent sees a leader, or is MASTER and can heal. May be
+     * called from any thread.
      *
      * @param master whether this host is MASTER; two MASTERs must not both leave it to the other
      * @param observes whether this host would not heal either; then any other MASTER is enough
@@ -105,12 +104,10 @@ final class PeerCoordinator {
                 || (!master && (observes ? report.master() : report.mayHeal()) && report.runsWithoutLeader()));
     }
 
-    /** {@return whether another agent of this Swarm reports that} Asks over HTTP too, for two seconds at most. May be called from any thread. */
+    /** {@return whether another agent of this Swarm reports that} May be called from any thread. */
     boolean anyAgent(Predicate<AgentReport> wanted) {
         Predicate<AgentReport> fits = wanted.and(report -> report.clusterId().equals(versions.clusterId()));
-        return heardWithin(PRESENCE_WINDOW).stream().anyMatch(fits)
-                || dependencies.statuses().ask(engine.lastListedManagers()).stream()
-                        .anyMatch(fits);
+        return heardWithin(PRESENCE_WINDOW).stream().anyMatch(fits);
     }
 
     /** Drops the reports of the other agents. */
@@ -138,30 +135,18 @@ final class PeerCoordinator {
      * Collects the reports and asks the agent with the newer copy to heal.
      *
      * @param requestHeal false: only finds that agent and does not ask it
-     * @param httpReports unauthenticated reports from plain HTTP
-     * @param epochsBefore as {@link EvidenceGatherer#epochsWithLeader}
      */
-    void consult(
-            HealConfig config, boolean requestHeal, List<AgentReport> httpReports, Map<String, Long> epochsBefore) {
+    void consult(HealConfig config, boolean requestHeal) {
         List<AgentReport> heard = heardWithin(SwarmSnapshot.MAX_AGE);
-        // An HTTP report without an address did not come from the manager that it names.
         services = ReportedServices.of(
-                heard.stream().filter(this::isAtClaimedAddress).toList(),
-                httpReports.stream()
-                        .filter(report -> !report.nodeAddress().isEmpty()
-                                || claimedManager(report).isEmpty())
-                        .toList());
-        // If an agent's HTTP and channel reports differ, both count.
-        List<AgentReport> reports = Stream.concat(heard.stream(), httpReports.stream())
-                .distinct()
-                .filter(engine::isSameCluster)
-                .toList();
+                heard.stream().filter(this::isAtClaimedAddress).toList());
+        List<AgentReport> reports = heard.stream().filter(engine::isSameCluster).toList();
         rememberSignOfNewerCopy(reports);
         boolean leaderless = reports.stream().noneMatch(report -> report.state() == SwarmState.HAS_LEADER);
         Plan objection = config.mode() == HealMode.EAGER
                 ? null
                 : Optional.ofNullable(objectionOfNewestCopy(config, requestHeal && leaderless))
-                        .or(() -> stoppedWithNewerCopy(reports, epochsBefore))
+                        .or(() -> stoppedWithNewerCopy(reports))
                         .or(() -> awayWithNewerCopy(config.patience()))
                         .orElse(null);
         latest = new PeerEvidence(
@@ -205,12 +190,11 @@ final class PeerCoordinator {
     }
 
     /** Finds a manager that kept working without this node, and whose engine has stopped since. A force here would lose its changes. */
-    private Optional<Plan> stoppedWithNewerCopy(List<AgentReport> reports, Map<String, Long> epochsBefore) {
+    private Optional<Plan> stoppedWithNewerCopy(List<AgentReport> reports) {
         StateVersion own = versions.stateVersion();
         return reports.stream()
                 .filter(report -> SwarmState.isOutOfOrder(report.state()))
-                .filter(report ->
-                        hasJustForced(report, epochsBefore.get(report.nodeId())) || hasMoreChanges(report, own))
+                .filter(report -> hasMoreChanges(report, own))
                 .findFirst()
                 .map(report -> leaveTo(report, START_DOCKER));
     }
@@ -262,18 +246,6 @@ final class PeerCoordinator {
                         && views.stream()
                                 .allMatch(view -> view.stream().map(Manager::id).anyMatch(report.nodeId()::equals));
         return hasNoCopy && wasManager;
-    }
-
-    /**
-     * An engine is restarted right after a force, before its index shows that force. Without the channel each agent counts only its own forces, so
-     * only a rise shows a new one.
-     */
-    private boolean hasJustForced(AgentReport stopped, @Nullable Long epochBefore) {
-        long epoch = stopped.lineage().epoch();
-        return epochBefore != null
-                && epoch > epochBefore
-                && (epoch > versions.stateVersion().epoch()
-                        || dependencies.peers().configured() == 0);
     }
 
     private boolean hasMoreChanges(AgentReport stopped, StateVersion own) {

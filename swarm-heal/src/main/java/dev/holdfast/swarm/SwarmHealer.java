@@ -162,7 +162,7 @@ public final class SwarmHealer implements AutoCloseable {
     public void startNetworkRepairs(StalledConnectionResetter.Connections connections, StaleVxlanCleaner.Links links) {
         Supplier<HealMode> policy = () -> closed ? HealMode.OBSERVE : settings.mode();
         var reconnector = new StalledConnectionResetter(
-                connections, dependencies.managers(), dependencies.statuses(), journal, clock, policy);
+                connections, dependencies.managers(), dependencies.peers(), journal, clock, policy);
         var cleaner = new StaleVxlanCleaner(links, journal, clock, policy);
         Thread.ofPlatform().daemon().name("network-repairs").start(() -> {
             while (!closed) {
@@ -493,14 +493,14 @@ public final class SwarmHealer implements AutoCloseable {
         return new PartitionTieBreaker.View(settings.config().heal(), poll == null ? null : poll.snapshot());
     }
 
-    /** {@return whether another agent sees a leader, or is MASTER and can heal} Blocks for two seconds at most. */
+    /** {@return whether another agent sees a leader, or is MASTER and can heal} */
     public boolean canLeaveHealingToOthers() {
         return peers.canLeaveHealingToOthers(term != null, settings.mode() == HealMode.OBSERVE);
     }
 
     /**
      * {@return whether this host, which has no leader, should leave the addresses with their MASTER} It may be returning after a heal, with no tasks
-     * or old ones. It need not heal if a MASTER sees a leader, and it can't while it is cut off. Blocks for two seconds at most.
+     * or old ones. It need not heal if a MASTER sees a leader, and it can't while it is cut off.
      */
     public boolean isInDoubt() {
         return term == null

@@ -80,7 +80,6 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                         this,
                         new Random(host.id),
                         host.scenario().channel() == 0 ? NoPeers.NONE : this,
-                        _ -> openReports(),
                         host::uptime,
                         _ -> new ApiReply.NotAsked<>()),
                 new Journal(disk, this),
@@ -104,17 +103,6 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
         return uninformed || network == scenario.swarm()
                 ? WitnessProbe.Outcome.ANSWERED
                 : WitnessProbe.Outcome.ELSEWHERE;
-    }
-
-    /** What agents tell everybody who reaches them on any network. */
-    private List<AgentReport> openReports() {
-        List<AgentReport> reports = new ArrayList<>();
-        for (int id = 1; id <= configured(); id++) {
-            if (id != host.id && host.reachesOpenly(id) && host.agentOf(id) instanceof HealerOnHost other) {
-                reports.add(other.report());
-            }
-        }
-        return reports;
     }
 
     /** What runs where, by the leader's word, and what runs here. */

@@ -286,7 +286,7 @@ class PeersHealTest {
         }
     }
 
-    /** Without the channel. The other host restarts its engine right after its force, before its index shows that force. */
+    /** The other host restarts its engine right after its force, before its index shows that force. */
     @ParameterizedTest
     @CsvSource({"0, 1, 0", "1, 2, 0", "1, 1, 1", "0, 0, 1"})
     void aStoppedEngineBlocksAForceIfItsEpochHasRisenSinceTheLastLeader(long before, long now, int forces) {
@@ -304,7 +304,18 @@ class PeersHealTest {
 
     private static AgentReport report(SwarmState state, long epoch) {
         return new AgentReport(
-                "agent2", false, state, 0, "m2", "at", "", "", new StateVersion(epoch, 50), true, false, null);
+                "agent2",
+                false,
+                state,
+                0,
+                "m2",
+                "at",
+                "cluster1",
+                state == SwarmState.HAS_LEADER ? "m3" : "",
+                new StateVersion(epoch, 50),
+                true,
+                false,
+                null);
     }
 
     @Test

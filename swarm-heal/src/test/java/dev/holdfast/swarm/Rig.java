@@ -38,6 +38,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A healer on a virtual clock with a world made of fields: the engine's answers, the living managers, the witness. */
@@ -67,7 +68,7 @@ public final class Rig implements HealListener {
     /** The other agents. */
     Peers peers = NoPeers.NONE;
 
-    /** What the agents beside living managers tell everybody: that they are no MASTER, unless a test says otherwise. */
+    /** What the agents beside living managers report while there are no {@link #peers}: that they are no MASTER, unless a test says otherwise. */
     Function<Manager, AgentReport> told = manager -> new AgentReport(
             manager.id(),
             false,
@@ -222,15 +223,6 @@ public final class Rig implements HealListener {
                         clock,
                         new Random(1),
                         new Others(),
-                        new Peers.PublicStatusProbe() {
-                            @Override
-                            public List<AgentReport> ask(List<Manager> managers) {
-                                return managers.stream()
-                                        .filter(m -> answering.contains(m.endpoint()) || agentOnly.contains(m.id()))
-                                        .map(told)
-                                        .toList();
-                            }
-                        },
                         () -> uptime,
                         words -> {
                             commands.add(words);
@@ -262,12 +254,23 @@ public final class Rig implements HealListener {
 
         @Override
         public List<Heard> heard() {
-            return peers.heard();
+            return !peers.equals(NoPeers.NONE)
+                    ? peers.heard()
+                    : neighbours()
+                            .map(manager -> new Heard(told.apply(manager), clock.nanos()))
+                            .toList();
+        }
+
+        private Stream<Manager> neighbours() {
+            return Swarms.managers(7, 0).stream()
+                    .filter(m -> answering.contains(m.endpoint()) || agentOnly.contains(m.id()));
         }
 
         @Override
         public String agentAt(Endpoint manager) {
-            return peers.agentAt(manager);
+            return !peers.equals(NoPeers.NONE)
+                    ? peers.agentAt(manager)
+                    : "m" + manager.host().substring("10.0.0.".length());
         }
 
         @Override

@@ -1126,7 +1126,6 @@ class SwarmHealerTest {
                         rig.clock,
                         new java.util.Random(1),
                         NoPeers.NONE,
-                        _ -> List.of(),
                         () -> Duration.ofDays(1000),
                         _ -> new ApiReply.NotAsked<>()),
                 new Journal(StateFolder.in(stateDir), rig.clock),

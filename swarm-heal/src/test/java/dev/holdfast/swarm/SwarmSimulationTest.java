@@ -122,10 +122,11 @@ class SwarmSimulationTest {
     @ParameterizedTest
     @EnumSource
     void whatWasFoundDoesNotComeBack(Found found) {
-        // The seed decides who is first by a moment.
+        // The seed decides who is first by a moment. Every other time, the agents have a secret.
         Set<Kind> harm = EnumSet.noneOf(Kind.class);
         for (int seed = 1; seed <= 30; seed++) {
-            Harm done = play(Scenario.parse(found.world.replace("seed=1 ", "seed=" + seed + " ")), HealMode.GUARDED);
+            String world = seed % 2 == 0 ? found.world : found.world.replace("channel=0", "channel=1");
+            Harm done = play(Scenario.parse(world.replace("seed=1 ", "seed=" + seed + " ")), HealMode.GUARDED);
             if (done != null) {
                 harm.add(done.kind());
             }
@@ -147,7 +148,9 @@ class SwarmSimulationTest {
     @ParameterizedTest
     @CsvSource({"24, TWO_FORCES", "279, LIVING_QUORUM"})
     void aHealerThatDoesNotAskTheOthersIsFound(long seed, Kind kind) {
-        assertThat(play(Scenarios.of(seed, false), HealerOnHost.uninformed(Duration.ofSeconds(PATIENCE))))
+        assertThat(play(
+                        Scenario.parse(Scenarios.of(seed, false).toString().replace("channel=0", "channel=1")),
+                        HealerOnHost.uninformed(Duration.ofSeconds(PATIENCE))))
                 .extracting(Harm::kind)
                 .isEqualTo(kind);
     }

@@ -4,6 +4,7 @@ import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.agent.status.HoldfastVersion;
+import dev.holdfast.agent.text.Printable;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.Suggestions;
 import java.io.PrintWriter;
@@ -72,7 +73,7 @@ public final class Cli {
      * @param runner what {@code run} runs
      */
     public Cli(Runner runner, PrintWriter out, PrintWriter err) {
-        this(runner, new Output(out, err, Terminal.NONE));
+        this(runner, new Output(out, Printable.writer(err), Terminal.NONE));
     }
 
     Cli(Runner runner, Output output) {
@@ -104,7 +105,9 @@ public final class Cli {
                 runner,
                 new Output(
                         out,
-                        LogSetup.journalReads(System.getenv("JOURNAL_STREAM")) ? withLevels(err) : err,
+                        LogSetup.journalReads(System.getenv("JOURNAL_STREAM"))
+                                ? withLevels(Printable.writer(err))
+                                : Printable.writer(err),
                         Terminal.ofThisProcess(System.getenv())));
     }
 
@@ -184,7 +187,7 @@ public final class Cli {
         }
         CommandSpec command = parsed.commandSpec();
         if (parsed.isUsageHelpRequested()) {
-            command.commandLine().usage(output.out());
+            command.commandLine().usage(output.out(), CommandLine.Help.Ansi.OFF);
             return ExitCode.DONE;
         }
         String name = command.qualifiedName(" ").replaceFirst("^holdfast ?", "");
@@ -201,7 +204,7 @@ public final class Cli {
                 yield ExitCode.DONE;
             }
             case "help" -> {
-                command.parent().commandLine().usage(output.out());
+                command.parent().commandLine().usage(output.out(), CommandLine.Help.Ansi.OFF);
                 yield ExitCode.DONE;
             }
             default ->

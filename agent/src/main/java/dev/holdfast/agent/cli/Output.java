@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.agent.cli.Terminal.Colours;
+import dev.holdfast.agent.text.Printable;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
@@ -18,6 +19,16 @@ import java.util.List;
  * @param terminal the user's terminal
  */
 record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
+    /** Only this class writes escape sequences. */
+    @Override
+    public PrintWriter out() {
+        return Printable.writer(out);
+    }
+
+    void clearScreen() {
+        out.print("\u001b[H\u001b[2J");
+    }
+
     /** Prints one line for each warning. */
     void warnings(List<ConfigWarning> warnings) {
         warnings.forEach(warning -> err.println((warning.isError() ? "error: " : "warning: ") + warning.message()));
@@ -41,7 +52,7 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
     /** Prints indented JSON. */
     void json(JsonNode node) {
         try {
-            out.println(new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(node));
+            out().println(new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(node));
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("what was read as JSON can be written", e);
         }
@@ -49,7 +60,8 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
 
     /** Prints text, with colours if the terminal supports them. */
     void text(String text) {
-        out.print(terminal.hasColours() ? Colours.paint(text) : text);
+        String plain = Printable.lines(text);
+        out.print(terminal.hasColours() ? Colours.paint(plain) : plain);
     }
 
     static String oneLine(String text) {

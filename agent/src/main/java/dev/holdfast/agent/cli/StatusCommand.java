@@ -16,7 +16,6 @@ import picocli.CommandLine.ParseResult;
 /** {@code holdfast status}, and {@code holdfast} alone. */
 record StatusCommand(Output output) implements Subcommand {
     private static final Duration REDRAW = Duration.ofSeconds(1);
-    private static final String CLEAR = "\u001b[H\u001b[2J";
     private static final String THIS_HOST = "localhost";
 
     @Override
@@ -59,7 +58,7 @@ record StatusCommand(Output output) implements Subcommand {
                 // The agent may be restarting.
                 text = "holdfast: " + e.getMessage() + "\n";
             }
-            output.out().print(CLEAR);
+            output.clearScreen();
             output.text(text);
             output.out().flush();
         } while (output.terminal().pause(REDRAW));

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.text.Printable;
 import java.io.Console;
 import java.time.Duration;
 import java.util.Map;
@@ -68,7 +69,7 @@ interface Terminal {
 
             @Override
             public Optional<String> ask(String question) {
-                return Optional.ofNullable(console.readLine("%s", question));
+                return Optional.ofNullable(console.readLine("%s", Printable.lines(question)));
             }
 
             @Override

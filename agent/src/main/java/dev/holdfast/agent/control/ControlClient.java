@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.text.Printable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
@@ -67,7 +68,8 @@ public final class ControlClient {
         Path socket = socketFor(command);
         JsonNode answer;
         try {
-            answer = json.readTree(exchange(socket, request));
+            JsonNode raw = json.readTree(exchange(socket, request));
+            answer = raw instanceof ObjectNode object ? Printable.json(object) : raw;
         } catch (JsonProcessingException e) {
             throw new ControlException("the program at " + socket + " is not a Holdfast agent");
         }

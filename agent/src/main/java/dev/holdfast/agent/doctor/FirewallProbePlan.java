@@ -35,9 +35,6 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
     /** Whether the address is another host in one of this host's networks, a unicast peer, or a node of the Swarm. */
     boolean allows(InetAddress remote) {
         IpAddress address = ip(remote);
-        boolean own = cards.stream()
-                .flatMap(card -> card.addresses().stream())
-                .anyMatch(each -> each.address().equals(address));
         Stream<String> nodes = swarm.stream()
                 .flatMap(seen -> Stream.concat(
                         seen.nodes().stream().map(SwarmNode::address),
@@ -45,12 +42,27 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
                                 .map(Manager::endpoint)
                                 .filter(Objects::nonNull)
                                 .map(Endpoint::host)));
-        return !own
+        return !isOwn(address)
                 && !remote.isLoopbackAddress()
                 && (cards.stream().anyMatch(card -> isOn(card, remote))
                         || config.vrrp().specs().stream()
                                 .anyMatch(spec -> peers(spec).contains(address))
                         || nodes.anyMatch(address.toString()::equals));
+    }
+
+    boolean isOwn(IpAddress address) {
+        return cards.stream()
+                .flatMap(card -> card.addresses().stream())
+                .anyMatch(each -> each.address().equals(address));
+    }
+
+    /** The interface on which that address is a unicast peer; 0 if there is none. */
+    int ifindexOfPeer(IpAddress peer) {
+        return config.vrrp().specs().stream()
+                .filter(spec -> peers(spec).contains(peer))
+                .mapToInt(this::ifindex)
+                .findFirst()
+                .orElse(0);
     }
 
     /** The address that this host uses towards the other. */
@@ -63,7 +75,7 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
         }
         try (DatagramSocket route = new DatagramSocket()) {
             // This sends nothing.
-            route.connect(new InetSocketAddress(remote, config.http().listen().getPort()));
+            route.connect(new InetSocketAddress(remote, config.peers().listen().getPort()));
             return scoped(ip(route.getLocalAddress()), remote instanceof Inet6Address ipv6 ? ipv6.getScopeId() : 0);
         }
     }

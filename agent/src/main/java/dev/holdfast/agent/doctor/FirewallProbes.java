@@ -2,12 +2,15 @@ package dev.holdfast.agent.doctor;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.status.SharedAddresses;
 import dev.holdfast.swarm.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerReply.Probed;
+import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -33,19 +36,15 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The agent's part of {@code doctor}: it exchanges test packets with other agents. The asking agent sends the HTTP
- * header {@code Holdfast-Probe: TOKEN ROUND ID,ID}. The other one listens from round 0 on, sends the named packets, and
+ * The agent's part of {@code doctor}: it exchanges test packets with other agents. The asking agent sends a
+ * {@link PeerRequest.Probe}. The other one listens from round 0 on, sends the named packets, and
  * answers with what it has received. No socket is open between measurements.
  */
 public final class FirewallProbes {
@@ -54,7 +53,8 @@ public final class FirewallProbes {
 
     static final int MAX_SESSIONS = 32;
     private static final Duration LIFETIME = Duration.ofSeconds(10);
-    private static final Pattern REQUEST = Pattern.compile("(\\d{1,9}) (\\d) ?(.*)");
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final PeerReply OTHER_HOST = new PeerReply.Refused("other-host", "");
 
     private final Supplier<HoldfastConfig> config;
     private final Supplier<Optional<SwarmSnapshot>> swarm;
@@ -62,16 +62,7 @@ public final class FirewallProbes {
     /** A session counts for its whole lifetime, so the limit is also a rate. */
     private final Map<Key, Session> sessions = new HashMap<>();
 
-    /** Limits the requests that wait for the lock. Each holds memory, even after its client is disconnected. */
-    private final Semaphore waiting = new Semaphore(MAX_SESSIONS);
-
     private record Key(InetAddress client, int token) {}
-
-    /** Asks another agent over HTTP. */
-    public interface Client {
-        /** {@return the other agent's {@link FirewallProbes#answer}} */
-        JsonNode ask(InetAddress local, InetAddress remote, String request) throws IOException;
-    }
 
     /** Opens nothing. */
     public FirewallProbes(Supplier<HoldfastConfig> config, Supplier<Optional<SwarmSnapshot>> swarm) {
@@ -80,60 +71,53 @@ public final class FirewallProbes {
     }
 
     /** Measures both directions to each host in {@code status --all}. Blocks for some seconds. */
-    public ObjectNode measure(JsonNode all, Client client) {
-        return new ObjectMapper().valueToTree(new Measurement(plan(), client).run(all));
+    public ObjectNode measure(JsonNode all, Peers peers) {
+        return new ObjectMapper().valueToTree(new Measurement(plan(), peers).run(all));
     }
 
-    /** Answers an untrusted client with {@code packets}, or with the reason in {@code refused}. */
-    public ObjectNode answer(InetAddress local, InetAddress client, String request) {
-        if (!waiting.tryAcquire()) {
-            return JsonNodeFactory.instance.objectNode().put("refused", "too-many-measurements");
+    /** Answers another agent. */
+    public synchronized PeerReply answer(PeerRequest.Probe request) {
+        InetAddress from = AdvertiseAddress.literal(request.from());
+        InetAddress to = AdvertiseAddress.literal(request.to());
+        if (from == null || to == null) {
+            return refused("bad-request");
         }
-        try {
-            return answerLocked(local, client, request);
-        } finally {
-            waiting.release();
-        }
-    }
-
-    private synchronized ObjectNode answerLocked(InetAddress local, InetAddress client, String request) {
-        ObjectNode answer =
-                JsonNodeFactory.instance.objectNode().put("node", config.get().node());
-        Matcher matcher = REQUEST.matcher(request);
-        if (!matcher.matches()) {
-            return answer.put("refused", "bad-request");
-        }
-        Key key = new Key(client, Integer.parseInt(matcher.group(1)));
-        List<String> wanted = List.of(matcher.group(3).split(",", -1));
+        Key key = new Key(from, request.token());
         try {
             Session session = sessions.get(key);
             if (session == null) {
-                if (!matcher.group(2).equals("0")) {
-                    return answer.put("refused", "too-late");
+                if (request.round() != 0) {
+                    return refused("too-late");
                 }
-                long clientSessions = sessions.keySet().stream()
-                        .filter(each -> each.client().equals(client))
-                        .count();
-                if (sessions.size() >= MAX_SESSIONS || clientSessions >= MAX_SESSIONS / 2) {
-                    return answer.put("refused", "too-many-measurements");
+                if (sessions.size() >= MAX_SESSIONS) {
+                    return refused("too-many-measurements");
                 }
                 FirewallProbePlan plan = plan();
-                if (!plan.allows(client)) {
-                    return answer.put("refused", "unknown-host");
+                if (!plan.isOwn(FirewallProbePlan.ip(to))) {
+                    return OTHER_HOST;
                 }
-                Map<RequiredTraffic, ProbePacket> packets = plan.packets(local, client);
-                packets.keySet().removeIf(traffic -> !wanted.contains(traffic.id()));
+                int link = plan.ifindexOfPeer(FirewallProbePlan.ip(from));
+                InetAddress client = FirewallProbePlan.scoped(FirewallProbePlan.ip(from), link);
+                if (!plan.allows(client)) {
+                    return refused("unknown-host");
+                }
+                Map<RequiredTraffic, ProbePacket> packets = plan.packets(to, client);
+                packets.keySet().removeIf(traffic -> !request.wanted().contains(traffic.id()));
                 session = new Session(key.token(), packets);
                 sessions.put(key, session);
                 CompletableFuture.delayedExecutor(
                                 LIFETIME.toMillis(), TimeUnit.MILLISECONDS, Thread::startVirtualThread)
                         .execute(() -> end(key));
             }
-            session.send(wanted::contains);
-            return answer.set("packets", session.report());
+            session.send(request.wanted()::contains);
+            return session.report();
         } catch (IOException | EngineException | SystemCallException e) {
-            return answer.put("refused", "no-socket");
+            return refused("no-socket");
         }
+    }
+
+    private static PeerReply refused(String reason) {
+        return new PeerReply.Refused(reason, "");
     }
 
     private synchronized void end(Key key) {
@@ -187,13 +171,11 @@ public final class FirewallProbes {
             }
         }
 
-        /** For each id: whether the other host's packet has {@code arrived}, and the {@code error} of sending ours. */
-        ObjectNode report() {
-            ObjectNode report = JsonNodeFactory.instance.objectNode();
-            listeners.forEach((traffic, listener) -> report.putObject(traffic.id())
-                    .put("arrived", listener.arrived())
-                    .put("error", errors.getOrDefault(traffic, 0)));
-            return report;
+        Probed report() {
+            return new Probed(listeners.entrySet().stream()
+                    .map(each -> new Probed.Packet(
+                            each.getKey().id(), each.getValue().arrived(), errors.getOrDefault(each.getKey(), 0)))
+                    .toList());
         }
 
         private int mark(RequiredTraffic traffic) {
@@ -211,33 +193,37 @@ public final class FirewallProbes {
         private static final int MAX_ADDRESSES = 16;
 
         private final FirewallProbePlan plan;
-        private final Client client;
+        private final Peers peers;
         private final List<Lost> lost = new CopyOnWriteArrayList<>();
         private final Set<String> unmeasured = new ConcurrentSkipListSet<>();
         private final Set<String> measured = ConcurrentHashMap.newKeySet();
 
-        Measurement(FirewallProbePlan plan, Client client) {
+        Measurement(FirewallProbePlan plan, Peers peers) {
             this.plan = plan;
-            this.client = client;
+            this.peers = peers;
         }
 
         Report run(JsonNode all) {
             List<InstanceSpec> specs = plan.config().vrrp().specs();
+            if (peers.isOff()) {
+                return new Report(
+                        List.of(),
+                        List.of("packets between the hosts: this agent has no secret; see: holdfast status"));
+            }
+            // The status lists no link-local addresses, so each agent is asked for each of them.
+            List<InetAddress> linkLocal = specs.stream()
+                    .flatMap(spec -> FirewallProbePlan.peers(spec).stream()
+                            .map(peer -> FirewallProbePlan.scoped(peer, plan.ifindex(spec))))
+                    .filter(InetAddress::isLinkLocalAddress)
+                    .distinct()
+                    .toList();
             try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
                 // Include hosts that sent no status: a small answer may pass where a large one does not.
-                all.path("agents")
-                        .valueStream()
-                        .skip(1)
-                        .forEach(agent ->
-                                threads.execute(() -> measureHost(SharedAddresses.hostName(agent), addresses(agent))));
-                // The status lists no link-local addresses.
-                specs.stream()
-                        .flatMap(spec -> FirewallProbePlan.peers(spec).stream()
-                                .map(peer -> FirewallProbePlan.scoped(peer, plan.ifindex(spec))))
-                        .filter(InetAddress::isLinkLocalAddress)
-                        .distinct()
-                        .forEach(peer -> threads.execute(
-                                () -> measureHost(FirewallProbePlan.ip(peer).toString(), List.of(peer))));
+                all.path("agents").valueStream().skip(1).forEach(agent -> {
+                    String name = SharedAddresses.hostName(agent);
+                    threads.execute(() -> measureHost(name, addresses(agent)));
+                    linkLocal.forEach(peer -> threads.execute(() -> measureHost(name, List.of(peer))));
+                });
             }
             if (unmeasured.isEmpty()) {
                 specs.stream()
@@ -285,12 +271,12 @@ public final class FirewallProbes {
                     Map<RequiredTraffic, ProbePacket> packets = plan.packets(local, remote);
                     packets.entrySet().removeIf(each -> !tried.add(key(each.getKey(), each.getValue())));
                     if (!packets.isEmpty()) {
-                        exchange(local, remote, packets);
+                        exchange(name, local, remote, packets);
                     }
                 } catch (IOException | SystemCallException e) {
                     unmeasured.add("packets to and from " + name + ": that needs an agent at "
                             + FirewallProbePlan.ip(remote) + ", port "
-                            + plan.config().http().listen().getPort() + " (" + e.getMessage() + ")");
+                            + plan.config().peers().listen().getPort() + " (" + e.getMessage() + ")");
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     return;
@@ -298,30 +284,35 @@ public final class FirewallProbes {
             }
         }
 
-        private void exchange(InetAddress local, InetAddress remote, Map<RequiredTraffic, ProbePacket> packets)
+        private void exchange(
+                String name, InetAddress local, InetAddress remote, Map<RequiredTraffic, ProbePacket> packets)
                 throws IOException, InterruptedException {
             int token = ThreadLocalRandom.current().nextInt(1_000_000_000);
             List<String> ids = new ArrayList<>(
                     packets.keySet().stream().map(RequiredTraffic::id).toList());
             try (Session session = new Session(token, packets)) {
                 for (int round = 0; ; round++) {
-                    JsonNode ours = session.report();
-                    String wanted =
-                            ids.stream().filter(id -> !arrived(ours, id)).collect(Collectors.joining(","));
-                    JsonNode answer = client.ask(local, remote, token + " " + round + " " + wanted);
-                    JsonNode theirs = answer.path("packets");
-                    if (!theirs.isObject()) {
-                        throw new IOException(
-                                "it refuses: " + answer.path("refused").asText());
+                    Probed ours = session.report();
+                    List<String> wanted =
+                            ids.stream().filter(id -> !arrived(ours, id)).toList();
+                    PeerReply answer = peers.ask(
+                            name,
+                            new PeerRequest.Probe(
+                                    FirewallProbePlan.ip(local).toString(),
+                                    FirewallProbePlan.ip(remote).toString(),
+                                    token,
+                                    round,
+                                    wanted),
+                            TIMEOUT);
+                    if (answer.equals(OTHER_HOST) && remote.isLinkLocalAddress()) {
+                        return;
                     }
-                    ids.removeIf(id -> !theirs.has(id) || (arrived(ours, id) && arrived(theirs, id)));
+                    if (!(answer instanceof Probed theirs)) {
+                        throw new IOException(answer.objection());
+                    }
+                    ids.removeIf(id -> find(theirs, id).isEmpty() || (arrived(ours, id) && arrived(theirs, id)));
                     if (ids.isEmpty() || round == TRIES) {
-                        compare(
-                                answer.path("node").asText(),
-                                FirewallProbePlan.ip(remote).toString(),
-                                packets,
-                                session.report(),
-                                theirs);
+                        compare(name, FirewallProbePlan.ip(remote).toString(), packets, session.report(), theirs);
                         return;
                     }
                     session.send(id -> ids.contains(id) && !arrived(theirs, id));
@@ -332,13 +323,9 @@ public final class FirewallProbes {
         }
 
         private void compare(
-                String other,
-                String address,
-                Map<RequiredTraffic, ProbePacket> packets,
-                JsonNode ours,
-                JsonNode theirs) {
+                String other, String address, Map<RequiredTraffic, ProbePacket> packets, Probed ours, Probed theirs) {
             packets.forEach((traffic, packet) -> {
-                if (!theirs.has(traffic.id())) {
+                if (find(theirs, traffic.id()).isEmpty()) {
                     unmeasured.add(traffic.text() + ": " + other + " does not expect them at " + address);
                     return;
                 }
@@ -346,17 +333,16 @@ public final class FirewallProbes {
                 for (boolean inbound : List.of(true, false)) {
                     String from = inbound ? other : plan.config().node();
                     String to = inbound ? plan.config().node() : other;
-                    JsonNode receiver = inbound ? ours : theirs;
+                    Probed receiver = inbound ? ours : theirs;
                     // Do not report a large packet if the small one is lost too.
                     if (arrived(receiver, traffic.id())
                             || (traffic.large()
                                     && !arrived(receiver, traffic.id().replace("large", "")))) {
                         continue;
                     }
-                    int error = (inbound ? theirs : ours)
-                            .path(traffic.id())
-                            .path("error")
-                            .asInt();
+                    int error = find(inbound ? theirs : ours, traffic.id())
+                            .map(Probed.Packet::error)
+                            .orElse(0);
                     if (error == 0 || Errno.EPERM.is(error) || Errno.ENOBUFS.is(error)) {
                         lost.add(new Lost(traffic, from, to, address, inbound, Errno.EPERM.is(error)));
                     } else {
@@ -366,8 +352,14 @@ public final class FirewallProbes {
             });
         }
 
-        private static boolean arrived(JsonNode report, String id) {
-            return report.path(id).path("arrived").asBoolean();
+        private static boolean arrived(Probed report, String id) {
+            return find(report, id).filter(Probed.Packet::arrived).isPresent();
+        }
+
+        private static Optional<Probed.Packet> find(Probed report, String id) {
+            return report.packets().stream()
+                    .filter(packet -> packet.id().equals(id))
+                    .findFirst();
         }
     }
 }

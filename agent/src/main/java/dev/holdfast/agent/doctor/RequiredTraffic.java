@@ -28,12 +28,9 @@ record RequiredTraffic(String purpose, int protocol, int port, String group) {
         return new RequiredTraffic("VRRP packets", Linux.IPPROTO_VRRP, 0, group);
     }
 
-    /** The agent's own ports, if it listens at a matching address. */
+    /** The channel's port, if it listens at a matching address. */
     static List<RequiredTraffic> ofAgents(HoldfastConfig config, Predicate<InetAddress> at) {
-        return Stream.concat(
-                        Stream.of(config.http().listen()),
-                        Stream.of(config.peers().listen())
-                                .filter(_ -> config.peers().isOn()))
+        return Stream.of(config.peers().listen())
                 .filter(listen -> at.test(listen.getAddress()))
                 .map(listen -> new RequiredTraffic("packets between agents", Linux.IPPROTO_TCP, listen.getPort(), ""))
                 .toList();

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.http;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
@@ -28,7 +27,6 @@ public final class HttpApi implements AutoCloseable {
     private final PageCache metrics;
     private final PageCache health;
     private final PageCache status;
-    private final PageCache minimalStatus;
     private final PageCache cluster;
     private @Nullable HttpServer server;
     private boolean closed;
@@ -52,7 +50,6 @@ public final class HttpApi implements AutoCloseable {
         this.metrics = new PageCache(pages::metrics);
         this.health = new PageCache(pages::health);
         this.status = new PageCache(pages::status);
-        this.minimalStatus = new PageCache(pages::minimalStatus);
         this.cluster = new PageCache(pages::cluster);
         this.opener = Thread.ofVirtual().name("http-open").start(this::open);
     }
@@ -149,22 +146,8 @@ public final class HttpApi implements AutoCloseable {
             case "/metrics" -> send(exchange, metrics.get());
             case "/healthz" -> send(exchange, health.get());
             case "/readyz" -> send(exchange, pages.readiness());
-            case "/api/v1/status" ->
-                send(
-                        exchange,
-                        (exchange.requestHeader("Prefer").equals("return=minimal") ? minimalStatus : status).get());
+            case "/api/v1/status" -> send(exchange, status.get());
             case "/api/v1/cluster" -> send(exchange, cluster.get());
-            case "/api/v1/hosts" ->
-                send(exchange, pages.hosts(exchange.remoteAddress(), exchange.requestHeader("Holdfast-Node")));
-            case "/api/v1/goodbye" ->
-                send(exchange, pages.goodbye(exchange.remoteAddress(), exchange.requestHeader("Holdfast-Goodbye")));
-            case "/api/v1/probe" ->
-                send(
-                        exchange,
-                        pages.probe(
-                                exchange.localAddress(),
-                                exchange.remoteAddress(),
-                                exchange.requestHeader("Holdfast-Probe")));
             case "/api/v1/events" -> send(exchange, new Pages.Page(200, "text/event-stream", ""));
             case "/" -> {
                 StatusPage page = StatusPage.get();
@@ -177,7 +160,7 @@ public final class HttpApi implements AutoCloseable {
                         new Pages.Page(
                                 404,
                                 TEXT,
-                                "not found; the paths are /, /api/v1/status, /api/v1/cluster, /api/v1/hosts,"
+                                "not found; the paths are /, /api/v1/status, /api/v1/cluster,"
                                         + " /api/v1/events, /metrics, /healthz and /readyz\n"));
         }
     }
@@ -229,30 +212,7 @@ public final class HttpApi implements AutoCloseable {
         /** {@code /api/v1/status}: JSON. */
         Page status();
 
-        /** The same for a request with {@code Prefer: return=minimal} (RFC 7240): only what a view of many hosts needs. */
-        default Page minimalStatus() {
-            return status();
-        }
-
-        /**
-         * {@code /api/v1/hosts}: JSON, the hosts that this agent knows.
-         *
-         * @param from the client's address
-         * @param node the client's node name if it is an agent; otherwise empty
-         */
-        Page hosts(InetAddress from, String node);
-
-        /** {@code /api/v1/goodbye}: another agent says that its host leaves on purpose. */
-        Page goodbye(InetAddress from, String kind);
-
         /** {@code /api/v1/cluster}: JSON, the status of all agents. */
         Page cluster();
-
-        /**
-         * {@code /api/v1/probe}: JSON, one round of test packets for {@code doctor} on another host.
-         *
-         * @param local the address that the client connected to
-         */
-        Page probe(InetAddress local, InetAddress from, String request);
     }
 }

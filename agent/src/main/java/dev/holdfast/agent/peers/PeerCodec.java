@@ -3,35 +3,46 @@ package dev.holdfast.agent.peers;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
 import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
 import com.fasterxml.jackson.databind.deser.std.StringDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.databind.type.LogicalType;
+import dev.holdfast.agent.text.Printable;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.reflect.RecordComponent;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.zip.DeflaterInputStream;
+import java.util.zip.InflaterInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,13 +56,11 @@ public final class PeerCodec {
     private static final String BODY = "body";
     private static final int MAX_DEPTH = 16;
 
-    /** Longer strings are truncated. */
-    private static final int MAX_CHARACTERS = 1_000;
+    /** Enough for the status of an agent with 255 instances. */
+    private static final int MAX_DOCUMENT_BYTES = 512 << 10;
 
     /** Enough for the longest normal message. A message made of brackets would take 25 times its length in memory. */
     private static final int MAX_TOKENS = 16_000;
-
-    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}]");
 
     private static final Map<String, Class<? extends PeerRequest>> REQUESTS = byName(PeerRequest.class);
     private static final Map<String, Class<? extends PeerReply>> REPLIES = byName(PeerReply.class);
@@ -80,7 +89,12 @@ public final class PeerCodec {
                     text.setCoercion(shape, CoercionAction.Fail);
                 }
             })
-            .addModule(new SimpleModule().addDeserializer(String.class, new PlainText()))
+            .addModule(new SimpleModule()
+                    .addDeserializer(String.class, new PlainText())
+                    .addSerializer(PeerReply.Document.class, new Compress())
+                    .addDeserializer(PeerReply.Document.class, new Expand())
+                    .addSerializer(Instant.class, ToStringSerializer.instance)
+                    .addDeserializer(Instant.class, new Timestamp()))
             .build();
 
     /** Sanitizes strings from peers, because they appear in logs and on terminals. */
@@ -89,17 +103,43 @@ public final class PeerCodec {
 
         @Override
         public String deserialize(JsonParser parser, DeserializationContext context) throws IOException {
-            return sanitize(super.deserialize(parser, context));
+            return Printable.shortLine(super.deserialize(parser, context));
+        }
+    }
+
+    private static final class Timestamp extends JsonDeserializer<Instant> {
+        @Override
+        public Instant deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+            return Instant.parse(parser.getText());
+        }
+    }
+
+    private static final class Compress extends JsonSerializer<PeerReply.Document> {
+        @Override
+        public void serialize(PeerReply.Document document, JsonGenerator to, SerializerProvider provider)
+                throws IOException {
+            try (InputStream bytes = new DeflaterInputStream(
+                    new ByteArrayInputStream(document.json().getBytes(StandardCharsets.UTF_8)))) {
+                to.writeBinary(bytes.readAllBytes());
+            }
+        }
+    }
+
+    private static final class Expand extends JsonDeserializer<PeerReply.Document> {
+        @Override
+        public PeerReply.Document deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+            try (InputStream bytes =
+                    new InflaterInputStream(new ByteArrayInputStream(context.readValue(parser, byte[].class)))) {
+                String json = new String(bytes.readNBytes(MAX_DOCUMENT_BYTES), StandardCharsets.UTF_8);
+                if (bytes.read() >= 0) {
+                    throw new IOException("it takes more than " + (MAX_DOCUMENT_BYTES >> 10) + " KB");
+                }
+                return new PeerReply.Document(json);
+            }
         }
     }
 
     private PeerCodec() {}
-
-    /** {@return the text on one line, without control characters, and truncated if it is long} */
-    public static String sanitize(String text) {
-        String truncated = text.length() <= MAX_CHARACTERS ? text : text.substring(0, MAX_CHARACTERS) + "...";
-        return UNPRINTABLE.matcher(truncated).replaceAll("?");
-    }
 
     /** The text is not a valid message. */
     public static final class UnreadableException extends Exception {
@@ -231,7 +271,7 @@ public final class PeerCodec {
 
     /** Shortens a message that may quote a peer's input to one line. */
     private static String firstLine(String text) {
-        String line = sanitize(text.lines().findFirst().orElse(""));
+        String line = Printable.shortLine(text.lines().findFirst().orElse(""));
         return line.length() <= 160 ? line : line.substring(0, 160) + "...";
     }
 }

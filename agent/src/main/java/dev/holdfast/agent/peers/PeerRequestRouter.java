@@ -18,14 +18,14 @@ import java.util.function.Supplier;
  * @param managers the known managers; only these are probed, so that nobody can scan ports through this agent
  * @param probe checks whether a manager answers
  * @param healing answers requests about promises, healing and services
- * @param keepers answers requests about the managers of the Swarm
+ * @param others answers requests about the managers of the Swarm, for the status and for test packets
  */
 public record PeerRequestRouter(
         Supplier<AgentReport> own,
         Supplier<Set<Endpoint>> managers,
         ManagerProbe probe,
         PeerRequestHandler healing,
-        PeerRequestHandler keepers)
+        PeerRequestHandler others)
         implements PeerRequestHandler {
     /** The refusal reason for an address that is not a known manager. */
     static final String NOT_A_MANAGER = "not-a-manager";
@@ -40,8 +40,12 @@ public record PeerRequestRouter(
                         : new PeerReply.Refused(NOT_A_MANAGER, manager + " is not a known manager");
             case PeerRequest.Promise _, PeerRequest.Release _, PeerRequest.CheckServices _, PeerRequest.Heal _ ->
                 healing.answer(from, request);
-            case PeerRequest.Standing _, PeerRequest.Word _, PeerRequest.Tokens _, PeerRequest.Inventory _ ->
-                keepers.answer(from, request);
+            case PeerRequest.Status _,
+                    PeerRequest.Probe _,
+                    PeerRequest.Standing _,
+                    PeerRequest.Word _,
+                    PeerRequest.Tokens _,
+                    PeerRequest.Inventory _ -> others.answer(from, request);
             // PeerMessenger answers these itself.
             case PeerRequest.Leaving _, PeerRequest.HandedOver _ ->
                 new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());

@@ -32,7 +32,6 @@ public final class ClusterProblems {
             ProblemKind.NOBODY_TAKES_OVER,
             ProblemKind.HOST_SILENT,
             ProblemKind.DUPLICATE_PRIORITY,
-            ProblemKind.DUPLICATE_NAME,
             ProblemKind.CONFIGURATION,
             ProblemKind.CLOCK_SKEW,
             ProblemKind.WEIGHT_TOO_SMALL,
@@ -41,7 +40,7 @@ public final class ClusterProblems {
     /** Two hosts may both be MASTER for a moment while one takes over. */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(4);
 
-    /** The HTTP Date header has whole seconds, and an answer may take two seconds. */
+    /** The skew is in whole seconds, and an answer may take two seconds. */
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
     /** The maximum number of problems shown for one host, and also for all addresses. */
@@ -100,7 +99,8 @@ public final class ClusterProblems {
                     .valueStream()
                     .limit(MAX_PROBLEMS_PER_HOST)
                     .forEach(problem -> {
-                        ObjectNode entry = problems.addObject().put("host", host);
+                        ObjectNode entry =
+                                problems.addObject().put("host", host).put("remote", !isHere);
                         for (String field : List.of("code", "severity", "subject", "text")) {
                             entry.put(field, problem.path(field).asText());
                         }
@@ -147,7 +147,6 @@ public final class ClusterProblems {
                 addSilent(agent);
             }
         }
-        checkNames();
         checkLeaders();
         for (SharedAddresses each : shared) {
             checkHolders(each);
@@ -179,20 +178,20 @@ public final class ClusterProblems {
         String host = SharedAddresses.hostName(agent);
         String address = agent.path("address").asText();
         // Only a host with a name is in the list that "holdfast forget" changes.
-        String forget = agent.has("node") ? "   # if it is gone for good: sudo holdfast forget " + address : "";
+        String forget = agent.has("node") ? "   # if it is gone for good: sudo holdfast forget " + host : "";
         silent.add(host);
         problems.add(new Problem(
                 ProblemKind.HOST_SILENT,
                 host,
                 host + " is " + notResponding(agent, now) + ": " + whySilent(agent),
                 address.isEmpty()
-                        ? "sudo holdfast doctor   # on that host; if it is gone for good, remove it from priorities"
+                        ? "sudo holdfast doctor   # on that host" + forget
                         : "ssh " + address + " sudo holdfast doctor" + forget));
     }
 
     private String whySilent(JsonNode agent) {
         if (agent.has("alive")) {
-            return "Holdfast runs there, but a firewall blocks its HTTP port (usually 9651)";
+            return "it reported a moment ago, so Holdfast has just stopped there, or a firewall blocks the agents' port (usually 9652)";
         }
         boolean advertises = all.at("/agents/0/status/instances")
                 .valueStream()
@@ -200,8 +199,8 @@ public final class ClusterProblems {
                 .filter(instance -> !instance.path("state").asText().equals("FAULT"))
                 .anyMatch(instance -> instance.at("/master/address").equals(agent.path("address")));
         return advertises
-                ? "it is MASTER, but it runs keepalived, or a firewall blocks its HTTP port (usually 9651)"
-                : "it is down, Holdfast does not run there, or a firewall blocks its HTTP port (usually 9651)";
+                ? "it is MASTER, but it runs keepalived or has not joined, or a firewall blocks the agents' port (usually 9652)"
+                : "it is down, Holdfast does not run there or has not joined, or a firewall blocks the agents' port (usually 9652)";
     }
 
     /** {@return "not responding", with the time if that is known and a minute or more} */
@@ -243,20 +242,9 @@ public final class ClusterProblems {
                         editCommand("swarm.heal.witnesses"))));
     }
 
-    private void checkNames() {
-        all.path("agents")
-                .valueStream()
-                .filter(agent -> agent.path("status").isObject())
-                .collect(Collectors.groupingBy(SharedAddresses::hostName, TreeMap::new, Collectors.counting()))
-                .forEach((name, count) -> {
-                    if (count > 1) {
-                        problems.add(new Problem(
-                                ProblemKind.DUPLICATE_NAME,
-                                name,
-                                count + " hosts are called " + name + ": priorities by name can't tell them apart",
-                                "sudo hostnamectl set-hostname NAME   # on all but one of them"));
-                    }
-                });
+    /** {@return whether this agent has no secret, and so knows nothing of the others} */
+    public static boolean hasNoChannel(JsonNode all) {
+        return !all.at("/agents/0/status/peers/enabled").asBoolean(true);
     }
 
     private void checkLeaders() {
@@ -306,6 +294,7 @@ public final class ClusterProblems {
                     DOCTOR);
         }
         if (masters.isEmpty()
+                && !hasNoChannel(all)
                 && shared.heardMaster().isEmpty()
                 && shared.members().stream().allMatch(this::isSettled)) {
             add(

@@ -32,8 +32,13 @@ public final class ClusterStatusText {
         HostStatusText.table(text, addresses(all, clock));
         text.append('\n');
         HostStatusText.table(text, hosts(agents, clock));
-        if (agents.size() < 2) {
-            text.append("No other host is known yet. Hosts find each other over their HTTP port, usually 9651.\n");
+        if (ClusterProblems.hasNoChannel(all)) {
+            if (!all.path("problems").findValuesAsText("code").contains(ProblemKind.NO_SECRET.label())) {
+                text.append(PeersStatus.LACKS + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4));
+            }
+        } else if (agents.size() < 2) {
+            text.append("No other host is known yet. To add one, run there: sudo holdfast join "
+                    + address(agents.getFirst()) + "\n");
         }
         HostStatusText.problems(text, all.path("problems"));
         swarm(text, agents, clock.instant());
@@ -66,9 +71,10 @@ public final class ClusterStatusText {
     }
 
     private static List<List<String>> addresses(JsonNode all, Clock clock) {
-        boolean silent = all.path("agents")
-                .valueStream()
-                .anyMatch(agent -> !agent.path("status").isObject());
+        boolean silent = ClusterProblems.hasNoChannel(all)
+                || all.path("agents")
+                        .valueStream()
+                        .anyMatch(agent -> !agent.path("status").isObject());
         List<List<String>> rows = new ArrayList<>();
         for (SharedAddresses shared : SharedAddresses.of(all)) {
             List<Member> masters = shared.in("MASTER");
@@ -168,7 +174,8 @@ public final class ClusterStatusText {
                                         + swarm.path("state").asText("not checked yet"))
                 .append('\n');
         if (!swarm.path("plan").asText("nothing-to-do").equals("nothing-to-do")) {
-            text.append("  now: " + swarm.path("explanation").asText() + "; more: sudo holdfast heal status\n");
+            text.append("  now" + (viewer.equals(agents.getFirst()) ? "" : ", says " + SharedAddresses.hostName(viewer))
+                    + ": " + swarm.path("explanation").asText() + "; more: sudo holdfast heal status\n");
         }
         String silent = agents.stream()
                 .filter(agent -> agent.has("status") ? swarmState(agent).equals("DOCKER_DOWN") : !agent.has("alive"))

@@ -152,8 +152,8 @@ public final class HealText {
                         + "them (systemctl stop docker.socket docker), and they count as dead after the hold";
             case "other-master" -> "nothing here, as long as that host is MASTER and has no leader";
             case "agent-not-asked" ->
-                "the agent checks every 2 s: open the HTTP port (usually 9651) of that host to this one, or set up the channel between "
-                        + "the agents. If no agent runs there: holdfast heal now";
+                "the agent checks every 2 s: both hosts must have joined (holdfast join), and the agents' port (usually 9652) must be open."
+                        + " If no agent runs there: holdfast heal now";
             case "manager-hidden" ->
                 "the agent checks every 2 s: ping those hosts in both directions, and open port 2377 (TCP), also in "
                         + "this host's own firewall. If their engines are dead: holdfast heal now";

@@ -66,6 +66,7 @@ public final class HostProblems {
             ProblemKind.SCRIPT_ADDRESSES_KEEPALIVED,
             ProblemKind.HOOK_FAILED,
             ProblemKind.HTTP_CLOSED,
+            ProblemKind.NO_SECRET,
             ProblemKind.SWARM_NO_LEADER,
             ProblemKind.DOCKER_DOWN,
             ProblemKind.SWARM_NODE_SICK,
@@ -96,7 +97,7 @@ public final class HostProblems {
             found.add(
                     ProblemKind.HTTP_CLOSED,
                     status.node(),
-                    "the port for metrics, page and other agents can't be opened; another program may have it",
+                    "the port for metrics and the page can't be opened; another program may have it",
                     "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
         }
         status.swarm().ifPresent(found::checkSwarm);
@@ -281,6 +282,9 @@ public final class HostProblems {
             checkHostPorts(services.portsElsewhere());
         }
         checkManagers(swarm);
+        if (!status.peers().on() && swarm.managers().size() > 1) {
+            add(ProblemKind.NO_SECRET, status.node(), PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
+        }
     }
 
     private boolean tracksSwarm() {

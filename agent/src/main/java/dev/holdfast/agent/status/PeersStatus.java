@@ -22,6 +22,15 @@ public record PeersStatus(
         List<Peer> peers,
         Map<String, Map<String, Long>> requests,
         Map<PeerRefusal, Long> refused) {
+    /** What an agent without a secret can't do. */
+    public static final String LACKS =
+            "This agent has no secret, so it talks to no other agent: it shows only this host,"
+                    + " heals a Swarm only as its last living manager, and can't tell a planned reboot from a loss";
+
+    /** The commands that give it one. */
+    public static final String HOW_TO_JOIN =
+            "sudo holdfast token   # on one host\nsudo holdfast join ADDRESS   # on each other host, with the address of the first";
+
     /** There is no channel. */
     public static final PeersStatus OFF =
             new PeersStatus(false, "no secret is configured (holdfast.peers.secret)", 0, List.of(), Map.of(), Map.of());
@@ -53,7 +62,13 @@ public record PeersStatus(
             Optional<Long> heardSecondsAgo,
             boolean master,
             String swarmState,
-            String reason) {}
+            String reason) {
+
+        /** {@return its address without the port} */
+        public String host() {
+            return address.replaceAll("^\\[|]?:\\d+$", "");
+        }
+    }
 
     /** {@return how many other agents can be asked now} */
     public long connected() {

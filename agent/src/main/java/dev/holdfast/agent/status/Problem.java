@@ -23,11 +23,15 @@ public record Problem(ProblemKind kind, String subject, String text, String reme
                     return new Problem(
                             ProblemKind.of(problem.path("code").asText()),
                             problem.path("subject").asText(),
-                            host.isEmpty()
-                                            || text.contains(host)
-                                            || problem.path("subject").asText().equals("swarm")
-                                    ? text
-                                    : host + ": " + text,
+                            problem.path("remote").asBoolean()
+                                    ? host + " says: " + text
+                                    : host.isEmpty()
+                                                    || text.contains(host)
+                                                    || problem.path("subject")
+                                                            .asText()
+                                                            .equals("swarm")
+                                            ? text
+                                            : host + ": " + text,
                             problem.path("remedy").asText());
                 })
                 .toList();

@@ -27,8 +27,8 @@ public enum ProblemKind {
     AGENT_NOT_RUNNING(Severity.ERROR),
     /** A manager could not heal the Swarm, because it has no usable witness. */
     HEALING_BLOCKED(Severity.WARNING),
-    /** Two hosts have the same name. */
-    DUPLICATE_NAME(Severity.WARNING),
+    /** A Swarm has several managers, and this agent has no secret to talk to their agents. */
+    NO_SECRET(Severity.WARNING),
     /** The clocks of two hosts differ. */
     CLOCK_SKEW(Severity.WARNING),
     /** The file was changed and is wrong, so the agent runs an older one. */
@@ -43,7 +43,7 @@ public enum ProblemKind {
     SCRIPT_ADDRESSES_KEEPALIVED(Severity.ERROR),
     /** A hook failed when it ran last. */
     HOOK_FAILED(Severity.WARNING),
-    /** The port for metrics, page and other agents can't be opened. */
+    /** The port for metrics and the page can't be opened. */
     HTTP_CLOSED(Severity.WARNING),
     /** The Swarm has no leader. */
     SWARM_NO_LEADER(Severity.ERROR),

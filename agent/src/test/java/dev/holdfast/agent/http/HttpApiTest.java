@@ -59,21 +59,6 @@ class HttpApiTest {
         }
 
         @Override
-        public Page goodbye(InetAddress from, String kind) {
-            return new Page(200, "application/json", "{}");
-        }
-
-        @Override
-        public Page probe(InetAddress local, InetAddress from, String request) {
-            return status();
-        }
-
-        @Override
-        public Page hosts(InetAddress from, String node) {
-            return new Page(200, "application/json", "{\"from\": \"" + from.getHostAddress() + " " + node + "\"}");
-        }
-
-        @Override
         public Page cluster() {
             return new Page(200, "application/json", "{\"agents\":[]}\n");
         }

@@ -171,21 +171,6 @@ class ServerSentEventsTest {
         }
 
         @Override
-        public Page goodbye(InetAddress from, String kind) {
-            return new Page(200, "application/json", "{}");
-        }
-
-        @Override
-        public Page probe(InetAddress local, InetAddress from, String request) {
-            return status();
-        }
-
-        @Override
-        public Page hosts(InetAddress from, String node) {
-            return new Page(200, "application/json", "{\"from\": \"" + from.getHostAddress() + " " + node + "\"}");
-        }
-
-        @Override
         public Page cluster() {
             return EMPTY;
         }

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.plan.Reason;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** No agent may report a leader of this cluster, over the channel or over plain HTTP. */
+/** No agent may report a leader of this cluster. */
 final class NobodySeesLeader implements Condition {
 
     @Override

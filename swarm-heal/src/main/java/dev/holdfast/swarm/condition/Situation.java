@@ -105,7 +105,7 @@ public record Situation(
      * @param newerCopyObjection what to do because another agent's copy should be forced; null if this node's should
      * @param promisedTo another agent to which this one has promised not to force, recently; empty if none
      * @param own how new this node's copy is
-     * @param reports the other agents of this cluster that were heard recently, over the channel or over plain HTTP
+     * @param reports the other agents of this cluster that were heard recently
      * @param nodes the nodes whose own agents were heard, by id: also workers, which know of no cluster
      */
     public record PeerEvidence(

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param state its Swarm state; null before its first poll, or if it does not watch one
  * @param stateMillis how long it has been in that state, in milliseconds
  * @param nodeId its node id in the Swarm, empty if none
- * @param nodeAddress the address the Swarm knows that node by; over plain HTTP, the address that was asked, or empty if no manager is known there
+ * @param nodeAddress the address the Swarm knows that node by
  * @param clusterId empty if not known
  * @param leaderId the node id of the leader it sees, empty without one
  * @param lineage how new its copy of the cluster is

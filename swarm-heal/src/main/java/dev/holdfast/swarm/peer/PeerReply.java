@@ -4,6 +4,7 @@ import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.cluster.SwarmObjects;
 import dev.holdfast.swarm.plan.Reason;
+import java.time.Instant;
 import java.util.List;
 
 /** The reply to a {@link PeerRequest}. */
@@ -25,6 +26,24 @@ public sealed interface PeerReply {
     }
 
     record Report(AgentReport theirs) implements PeerReply {}
+
+    /** The peer's status, and the time on its clock. */
+    record Status(Document status, Instant at) implements PeerReply {}
+
+    /** JSON that may be longer than a message. It travels compressed. */
+    record Document(String json) {}
+
+    /** The test packets that the peer listens for. */
+    record Probed(List<Packet> packets) implements PeerReply {
+
+        /**
+         * One kind of test packet.
+         *
+         * @param arrived whether the other host's packet has arrived
+         * @param error the errno of sending this host's; 0 if it went out
+         */
+        public record Packet(String id, boolean arrived, int error) {}
+    }
 
     /** Whether the peer reached the manager. */
     record Reached(boolean answers) implements PeerReply {}

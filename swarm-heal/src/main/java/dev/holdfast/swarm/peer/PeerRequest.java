@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.peer;
 
 import dev.holdfast.swarm.cluster.Endpoint;
+import java.util.List;
 
 /** What one agent asks of another. */
 public sealed interface PeerRequest {
@@ -13,6 +14,24 @@ public sealed interface PeerRequest {
 
     /** An operator handed over this host's address, perhaps for maintenance: answered with {@link PeerReply.Done}. */
     record HandedOver() implements PeerRequest {}
+
+    /**
+     * Asks for the status that people read: answered with {@link PeerReply.Status}.
+     *
+     * @param brief only what a view of many hosts needs
+     */
+    record Status(boolean brief) implements PeerRequest {}
+
+    /**
+     * One round of {@code doctor}'s test packets: answered with {@link PeerReply.Probed}.
+     *
+     * @param from an address of the asking host
+     * @param to an address of the asked host
+     * @param token the same in all rounds of one measurement
+     * @param round from 0 on
+     * @param wanted the ids of the packets to send
+     */
+    record Probe(String from, String to, int token, int round, List<String> wanted) implements PeerRequest {}
 
     /** Probes a manager indirectly, as in SWIM: answered with {@link PeerReply.Reached}. */
     record Reach(Endpoint manager) implements PeerRequest {}

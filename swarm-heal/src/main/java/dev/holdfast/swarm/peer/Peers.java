@@ -1,11 +1,9 @@
 package dev.holdfast.swarm.peer;
 
 import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Manager;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** The other agents, as healing sees them. Every method may be called from any thread. */
 public interface Peers {
@@ -96,24 +94,4 @@ public interface Peers {
      * @return {@link PeerReply.NoAnswer} if none came in time; throws nothing
      */
     PeerReply ask(String agent, PeerRequest request, Duration within);
-
-    /**
-     * Fetches the public status of other agents over plain HTTP, on every network. The answers are not authenticated and
-     * never start a force.
-     */
-    @FunctionalInterface
-    interface PublicStatusProbe {
-
-        /**
-         * {@return the reports of the agents that answered within about two seconds} Throws nothing.
-         *
-         * @param managers hosts to ask in addition to the known agents
-         */
-        List<AgentReport> ask(List<Manager> managers);
-
-        /** {@return why a manager is expected back, if its agent announced its stop over HTTP; otherwise null} */
-        default @Nullable String expectedBack(Manager manager, long lostNanos) {
-            return null;
-        }
-    }
 }

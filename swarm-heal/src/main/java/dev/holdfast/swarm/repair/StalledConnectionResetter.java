@@ -3,12 +3,13 @@ package dev.holdfast.swarm.repair;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Peers.PublicStatusProbe;
+import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
@@ -47,7 +48,7 @@ public final class StalledConnectionResetter {
 
     private final Connections connections;
     private final ManagerProbe probe;
-    private final PublicStatusProbe statuses;
+    private final Peers peers;
     private final Journal journal;
     private final HealClock clock;
     private final Supplier<HealMode> policy;
@@ -56,13 +57,13 @@ public final class StalledConnectionResetter {
     public StalledConnectionResetter(
             Connections connections,
             ManagerProbe probe,
-            PublicStatusProbe statuses,
+            Peers peers,
             Journal journal,
             HealClock clock,
             Supplier<HealMode> policy) {
         this.connections = connections;
         this.probe = probe;
-        this.statuses = statuses;
+        this.peers = peers;
         this.journal = journal;
         this.clock = clock;
         this.policy = policy;
@@ -97,8 +98,8 @@ public final class StalledConnectionResetter {
      * they only start elections, which delay their return and could give the old copy a leader.
      */
     private boolean isLeftOutToo(Manager manager, List<Manager> managers) {
-        List<AgentReport> reports = statuses.ask(managers).stream()
-                .filter(report -> !report.nodeAddress().isEmpty())
+        List<AgentReport> reports = peers.heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream()
+                .filter(report -> managers.stream().map(Manager::id).anyMatch(report.nodeId()::equals))
                 .toList();
         return reports.stream().anyMatch(report -> report.state() == SwarmState.HAS_LEADER)
                 && reports.stream()

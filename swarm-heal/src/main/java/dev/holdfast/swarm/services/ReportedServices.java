@@ -6,25 +6,23 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * What the other agents say runs on their hosts. The {@link TaskMap} can be out of date: a task moved while this host was away, or its host
- * rebooted. Anybody can forge an answer over plain HTTP, so such an answer can only add running services.
+ * rebooted.
  *
  * @param running the ids of the services that run somewhere
  * @param heard the ids of the nodes whose agents answer
  * @param unlisted those among them that list no services, so that the map applies
- * @param signed the reports that came over the channel and list services, so that the map does not apply to their hosts
+ * @param signed the reports that list services, so that the map does not apply to their hosts
  */
 public record ReportedServices(Set<String> running, Set<String> heard, Set<String> unlisted, List<AgentReport> signed) {
 
     /** No agent answers. */
-    public static final ReportedServices NONE = of(List.of(), List.of());
+    public static final ReportedServices NONE = of(List.of());
 
-    /** Combines the reports that came over the channel and over plain HTTP. */
-    public static ReportedServices of(List<AgentReport> channel, List<AgentReport> http) {
-        List<AgentReport> all = Stream.concat(channel.stream(), http.stream()).toList();
+    /** Combines the reports. */
+    public static ReportedServices of(List<AgentReport> all) {
         return new ReportedServices(
                 all.stream()
                         .map(AgentReport::runningServices)
@@ -33,9 +31,7 @@ public record ReportedServices(Set<String> running, Set<String> heard, Set<Strin
                         .collect(Collectors.toSet()),
                 nodes(all, _ -> true),
                 nodes(all, report -> report.runningServices() == null),
-                channel.stream()
-                        .filter(report -> report.runningServices() != null)
-                        .toList());
+                all.stream().filter(report -> report.runningServices() != null).toList());
     }
 
     private static Set<String> nodes(List<AgentReport> reports, Predicate<AgentReport> wanted) {

@@ -136,7 +136,6 @@ class KeepersRealEngineTest {
                 clock,
                 new Random(),
                 NoPeers.NONE,
-                _ -> List.of(),
                 () -> Duration.ofDays(1000),
                 _ -> new ApiReply.NotAsked<>());
         AtomicReference<SwarmSnapshot> latest = new AtomicReference<>();

@@ -170,7 +170,6 @@ class RealEngineTest {
                     HealClock.system(),
                     new Random(),
                     NoPeers.NONE,
-                    _ -> List.of(),
                     () -> Duration.ofDays(1000),
                     _ -> new ApiReply.NotAsked<>());
             try (SwarmHealer healer = new SwarmHealer(

@@ -5,11 +5,10 @@ import java.time.Duration;
 import java.util.List;
 
 /** There is no channel: nobody can be asked. */
-public final class NoPeers implements Peers {
-    /** The only one. */
+public class NoPeers implements Peers {
     public static final Peers NONE = new NoPeers();
 
-    private NoPeers() {}
+    protected NoPeers() {}
 
     @Override
     public int configured() {

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Action;
 import java.io.IOException;
@@ -59,7 +60,7 @@ class StalledConnectionResetterTest implements StalledConnectionResetter.Connect
         stalled = isStalled;
         Journal journal = new Journal(StateFolder.in(folder), clock);
         StalledConnectionResetter reconnector =
-                new StalledConnectionResetter(this, _ -> answers, _ -> List.of(), journal, clock, () -> policy);
+                new StalledConnectionResetter(this, _ -> answers, NoPeers.NONE, journal, clock, () -> policy);
         for (int passed = 0; passed < seconds; passed += 2) {
             reconnector.run(MANAGERS, false);
             clock.advance(StalledConnectionResetter.EVERY);
@@ -81,7 +82,13 @@ class StalledConnectionResetterTest implements StalledConnectionResetter.Connect
         new StalledConnectionResetter(
                         this,
                         _ -> true,
-                        _ -> List.of(report(2, b), report(3, c)),
+                        new NoPeers() {
+                            @Override
+                            public List<Heard> heard() {
+                                return List.of(
+                                        new Heard(report(2, b), clock.nanos()), new Heard(report(3, c), clock.nanos()));
+                            }
+                        },
                         journal,
                         clock,
                         () -> HealMode.GUARDED)

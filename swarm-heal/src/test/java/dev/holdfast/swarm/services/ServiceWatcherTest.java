@@ -221,7 +221,7 @@ class ServiceWatcherTest {
 
     private static ReportedServices heard(String... nodes) {
         return ReportedServices.of(
-                Stream.of(nodes).map(node -> report(node, null)).toList(), List.of());
+                Stream.of(nodes).map(node -> report(node, null)).toList());
     }
 
     private static AgentReport report(String node, Set<String> running) {
@@ -236,23 +236,18 @@ class ServiceWatcherTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(textBlock = """
-            # case,                     who, says it runs, by channel, n3's port answers, db needs a leader
-            db has moved,               n2,  db,           false,      false,             false
-            its host has rebooted,      n3,  web,          false,      false,             true
-            it has crashed,             n3,  web,          true,       true,              true
-            a stranger says it crashed, n3,  web,          false,      true,              false
-            another host lacks it,      n2,  web,          true,       true,              false
+            # case,                who, says it runs, n3's port answers, db needs a leader
+            db has moved,          n2,  db,           false,             false
+            its host has rebooted, n3,  web,          false,             true
+            it has crashed,        n3,  web,          true,              true
+            another host lacks it, n2,  web,          true,              false
             """)
-    void agentsSayWhatRunsOnTheirHosts(
-            String name, String node, String runs, boolean channel, boolean answers, boolean expected) {
+    void agentsSayWhatRunsOnTheirHosts(String name, String node, String runs, boolean answers, boolean expected) {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.removeIf(_ -> !answers);
         List<AgentReport> reports = List.of(report(node, Set.of(runs)));
 
-        assertThat(needsLeader(
-                        channel ? ReportedServices.of(reports, List.of()) : ReportedServices.of(List.of(), reports)))
-                .as(name)
-                .isEqualTo(expected);
+        assertThat(needsLeader(ReportedServices.of(reports))).as(name).isEqualTo(expected);
     }
 
     @Test
@@ -262,21 +257,17 @@ class ServiceWatcherTest {
         List<AgentReport> lie = List.of(new AgentReport(
                 "n2", false, SwarmState.WORKER, 0, "n3", "", "", "", StateVersion.NONE, true, false, Set.of()));
 
-        assertThat(needsLeader(ReportedServices.of(lie, List.of())))
-                .as("db still runs")
-                .isFalse();
+        assertThat(needsLeader(ReportedServices.of(lie))).as("db still runs").isFalse();
         answering.clear();
         clock.advance(Duration.ofNanos(HOLD));
-        assertThat(needsLeader(ReportedServices.of(List.of(), lie)))
-                .as("db has no place")
-                .isFalse();
+        assertThat(needsLeader(ReportedServices.of(lie))).as("db has no place").isFalse();
     }
 
     @Test
     void aReportCountsForTheWholeHold() {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.clear();
-        needsLeader(ReportedServices.of(List.of(), List.of(report("n2", Set.of("db")))));
+        needsLeader(ReportedServices.of(List.of(report("n2", Set.of("db")))));
 
         assertThat(needsLeader(heard())).isFalse();
         clock.advance(Duration.ofNanos(HOLD));

@@ -471,11 +471,6 @@ public final class Host {
                 && random.nextInt(10) > 0;
     }
 
-    /** {@return whether that host's agent answers over plain HTTP, on whichever network} */
-    public boolean reachesOpenly(int other) {
-        return world.host(other).isAttended() && world.networks.linked(id, other);
-    }
-
     /** {@return for each service the hosts that run a task of it, as bits} */
     public int[] tasks() {
         return world.tasks.clone();

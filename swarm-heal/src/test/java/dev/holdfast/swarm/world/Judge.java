@@ -112,9 +112,7 @@ final class Judge {
                     return true;
                 }
                 // Others try managers for it.
-                reached |= scenario.channel() == 0
-                        ? 0
-                        : quorum & world.networks.linkedTo(scenario.swarm(), other.id) & ~Bits.of(host.id);
+                reached |= quorum & world.networks.linkedTo(scenario.swarm(), other.id) & ~Bits.of(host.id);
             }
         }
         return branch == host.branch
@@ -122,9 +120,12 @@ final class Judge {
                 : reached != 0 || Bits.has(quorum, host.id);
     }
 
-    /** {@return whether the agent there can be asked: what it shows to everybody can be read on every network} */
+    /** {@return whether the agent there can be asked} */
     private boolean couldAsk(Host host, Host other) {
-        return other != host && other.isAttended() && world.networks.linked(host.id, other.id);
+        return other != host
+                && other.isAttended()
+                && scenario.channel() != 0
+                && world.networks.linked(scenario.channel(), host.id, other.id);
     }
 
     private boolean couldMeet(Host host, Host other) {
@@ -227,6 +228,10 @@ final class Judge {
         int answering = 0;
         for (int id = 1; id <= scenario.managers(); id++) {
             if (id != host.id && world.host(id).listens() && world.networks.linked(scenario.swarm(), host.id, id)) {
+                if (!couldAsk(host, world.host(id))) {
+                    // Its agent may be healing too.
+                    return false;
+                }
                 answering |= Bits.of(id);
             }
         }

@@ -1,0 +1,83 @@
+package dev.holdfast.agent.text;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+
+/**
+ * The filter for text that other agents, Docker, containers or scripts may have written. A character that moves the cursor, hides text or
+ * turns it round becomes a question mark.
+ */
+public final class Printable {
+
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\\n\\t]]");
+    private static final int MAX_CHARACTERS = 1_000;
+
+    private Printable() {}
+
+    /** {@return the text with its lines and tabs} */
+    public static String lines(String text) {
+        return UNPRINTABLE.matcher(text).replaceAll("?");
+    }
+
+    /** {@return the text on one line, so that no part of it can pose as a line of ours} */
+    public static String line(String text) {
+        return lines(text).replace('\n', '?').replace('\t', '?');
+    }
+
+    /** {@return the text on one line, and cut off if it is long} */
+    public static String shortLine(String text) {
+        return line(text.length() <= MAX_CHARACTERS ? text : text.substring(0, MAX_CHARACTERS) + "...");
+    }
+
+    /** {@return a copy in which each name and text is one line} Only a {@code remedy} keeps its lines: they are commands that this host wrote. */
+    public static ObjectNode json(ObjectNode object) {
+        return json(object, Printable::line);
+    }
+
+    /** {@return the same with another filter for the lines} */
+    public static ObjectNode json(ObjectNode object, UnaryOperator<String> filter) {
+        ObjectNode copy = object.objectNode();
+        object.forEachEntry((name, value) ->
+                copy.set(filter.apply(name), copy(value, name.equals("remedy") ? Printable::lines : filter)));
+        return copy;
+    }
+
+    private static JsonNode copy(JsonNode node, UnaryOperator<String> filter) {
+        return switch (node) {
+            case ObjectNode object -> json(object, filter);
+            case ArrayNode array ->
+                array.arrayNode()
+                        .addAll(array.valueStream()
+                                .map(item -> copy(item, filter))
+                                .toList());
+            case TextNode text -> TextNode.valueOf(filter.apply(text.asText()));
+            default -> node;
+        };
+    }
+
+    /** {@return a writer that passes everything through {@link #lines}, without a buffer} */
+    public static PrintWriter writer(PrintWriter to) {
+        return new PrintWriter(new Writer() {
+            @Override
+            public void write(char[] text, int offset, int length) {
+                to.write(lines(new String(text, offset, length)));
+            }
+
+            @Override
+            public void flush() {
+                to.flush();
+            }
+
+            @Override
+            public void close() {
+                to.close();
+            }
+        });
+    }
+}

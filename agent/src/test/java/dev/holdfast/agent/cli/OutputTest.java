@@ -1,0 +1,31 @@
+package dev.holdfast.agent.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class OutputTest {
+
+    /** Escape, return, backspace, bell, the one-byte CSI, a line separator, right-to-left override and an invisible tag. */
+    @ParameterizedTest
+    @ValueSource(ints = {0x1b, 0x0d, 0x08, 0x07, 0x9b, 0x2028, 0x202e, 0xe0041})
+    void noWayOutPassesACharacterThatControlsTheTerminal(int character) {
+        String bad = Character.toString(character);
+        StringWriter screen = new StringWriter();
+        PrintWriter writer = new PrintWriter(screen);
+        Output output = new Output(writer, writer, Terminal.NONE);
+
+        output.text("text" + bad + "ü\n");
+        output.out().println("line" + bad);
+        output.json(TextNode.valueOf("json" + bad));
+        var _ = new Cli((_, _, _) -> {}, writer, writer).run("error" + bad + "x");
+
+        assertThat(screen.toString())
+                .contains("text?ü\nline?\n", "json", "error")
+                .doesNotContain(bad);
+    }
+}
