@@ -20,11 +20,12 @@ import org.jspecify.annotations.Nullable;
  * called from any thread.
  */
 public final class PeerChannel implements AutoCloseable {
-    private final SocketDeadlines deadlines = new SocketDeadlines();
     private final ConnectionsByName names = new ConnectionsByName();
     private final Map<InetSocketAddress, PeerClient> clients = new HashMap<>();
     private final RefusalLog log;
-    private final Handshake handshake;
+    private final TlsIdentity identity;
+    private final PinnedAgentKeys keys;
+    private final PeerLimits limits;
     private final PeerServer server;
     private volatile Set<InetAddress> expected = Set.of();
     private boolean closed;
@@ -50,8 +51,11 @@ public final class PeerChannel implements AutoCloseable {
             PeerLimits limits)
             throws GeneralSecurityException {
         this.log = new RefusalLog(counters);
-        this.handshake = new Handshake(new TlsIdentity(name, secrets, keys), keys, deadlines, limits);
-        this.server = new PeerServer(listen, handshake, handler, log, this::isExpected, this::onPeerConnected);
+        this.identity = new TlsIdentity(name, secrets, keys);
+        this.keys = keys;
+        this.limits = limits;
+        this.server =
+                new PeerServer(listen, identity, keys, limits, handler, log, this::isExpected, this::onPeerConnected);
     }
 
     /** Starts listening, and retries on failure; see {@link #fault()}. */
@@ -98,7 +102,7 @@ public final class PeerChannel implements AutoCloseable {
     }
 
     private PeerClient client(InetSocketAddress address) {
-        PeerClient client = new PeerClient(address, handshake, names, log, this::onReleased);
+        PeerClient client = new PeerClient(address, identity, keys, limits, names, log, this::onReleased);
         client.start();
         return client;
     }
@@ -153,7 +157,6 @@ public final class PeerChannel implements AutoCloseable {
         server.close();
         clients.values().forEach(PeerClient::close);
         clients.clear();
-        deadlines.close();
     }
 
     /** Answers requests. Called from several threads at once; may block, but for less than {@link PeerLimits#request()}. */

@@ -2,10 +2,18 @@ package dev.holdfast.peer;
 
 import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
-import java.io.IOException;
+import dev.holdfast.peer.PeerTrustManager.AuthenticatedPeer;
+import dev.holdfast.peer.net.NetworkLoop;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ConnectTimeoutException;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -26,8 +34,11 @@ final class PeerClient implements AutoCloseable {
     /** Requests without an answer yet; more means that the peer does not keep up. */
     private static final int MAX_PENDING = 32;
 
+    private static final ChannelResponse ENDED = new ChannelResponse.None(PeerRefusal.CUT_OFF, "");
+
     private final InetSocketAddress address;
-    private final Handshake handshake;
+    private final TlsIdentity identity;
+    private final PinnedAgentKeys keys;
     private final PeerLimits limits;
     private final ConnectionsByName names;
     private final RefusalLog log;
@@ -41,18 +52,66 @@ final class PeerClient implements AutoCloseable {
     private long pauseNanos;
 
     /** A connection and its pending requests. */
-    private record Session(PeerConnection link, Map<Integer, CompletableFuture<String>> pending) {}
+    private final class Session extends PeerConnection {
+        private final Map<Integer, CompletableFuture<ChannelResponse>> pending = new ConcurrentHashMap<>();
+        /** Empty if the connection ended first. */
+        private final CompletableFuture<Optional<AuthenticatedPeer>> greeted = new CompletableFuture<>();
+
+        private final CompletableFuture<RefusedException> outcome = new CompletableFuture<>();
+        private @Nullable AuthenticatedPeer server;
+
+        Session(Channel connected) {
+            super(connected, identity, limits);
+        }
+
+        @Override
+        void onAuthenticated(AuthenticatedPeer peer) {
+            server = peer;
+        }
+
+        @Override
+        void onFrame(Frame frame) {
+            if (greeted.isDone()) {
+                CompletableFuture<ChannelResponse> asked = pending.get(frame.number());
+                if (asked != null) {
+                    asked.complete(new ChannelResponse.Answer(frame.body()));
+                }
+            } else if (server == null || frame.number() != GREETING) {
+                end(PeerRefusal.MALFORMED, "no greeting");
+            } else if (frame.body().equals(PeerRefusal.KEY_CHANGED.label())) {
+                end(
+                        PeerRefusal.KEY_CHANGED,
+                        server.name() + " knows another key of this agent; its log says what to do there");
+            } else {
+                greeted.complete(Optional.of(server));
+            }
+        }
+
+        @Override
+        void onEnd(RefusedException reason) {
+            outcome.complete(reason);
+            greeted.complete(Optional.empty());
+            pending.values().forEach(asked -> asked.complete(ENDED));
+        }
+
+        void close() {
+            end(PeerRefusal.CUT_OFF, "closed");
+        }
+    }
 
     /** @param onRelease called when the peer's connection has ended, so that another of its addresses may try */
     PeerClient(
             InetSocketAddress address,
-            Handshake handshake,
+            TlsIdentity identity,
+            PinnedAgentKeys keys,
+            PeerLimits limits,
             ConnectionsByName names,
             RefusalLog log,
             Consumer<PeerClient> onRelease) {
         this.address = address;
-        this.handshake = handshake;
-        this.limits = handshake.limits();
+        this.identity = identity;
+        this.keys = keys;
+        this.limits = limits;
         this.names = names;
         this.log = log;
         this.onRelease = onRelease;
@@ -82,7 +141,7 @@ final class PeerClient implements AutoCloseable {
         RefusedException why = failure;
         return connected || why == null
                 ? new PeerState(address, known, connected, null, "")
-                : new PeerState(address, known, false, why.refusal(), Handshake.message(why));
+                : new PeerState(address, known, false, why.refusal(), why.detail());
     }
 
     /** Tries at once, if it is waiting for its next attempt. */
@@ -104,12 +163,34 @@ final class PeerClient implements AutoCloseable {
         }
     }
 
+    private Session connect() throws RefusedException {
+        ChannelFuture connected = new Bootstrap()
+                .group(NetworkLoop.LOOP)
+                .channel(NioSocketChannel.class)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
+                        limits.handshake().toMillis())
+                .option(ChannelOption.AUTO_READ, false)
+                .handler(NetworkLoop.initializer(_ -> {}))
+                .connect(address)
+                .awaitUninterruptibly();
+        if (!connected.isSuccess()) {
+            Throwable cause = connected.cause();
+            throw new RefusedException(
+                    PeerRefusal.UNREACHABLE,
+                    cause instanceof ConnectTimeoutException ? "Connect timed out" : NetworkLoop.reason(cause));
+        }
+        Session link = new Session(connected.channel());
+        NetworkLoop.LOOP.execute(() -> link.start(link.tls(address.getAddress())));
+        return link;
+    }
+
     private void attempt() throws RefusedException {
-        try (PeerConnection link = handshake.connect(address)) {
+        Session link = connect();
+        try {
+            AuthenticatedPeer peer = link.greeted.join().orElseThrow(link.outcome::join);
             if (closed) {
                 return;
             }
-            PeerTrustManager.AuthenticatedPeer peer = link.peer();
             switch (names.claim(peer, this)) {
                 case TAKEN ->
                     throw new RefusedException(
@@ -121,48 +202,41 @@ final class PeerClient implements AutoCloseable {
                     pauseNanos = limits.idle().toNanos();
                 }
                 case FIRST -> {
-                    if (handshake.keys().isPinnedToOtherKey(peer)) {
+                    if (keys.isPinnedToOtherKey(peer)) {
                         names.release(this);
-                        throw handshake.keyChanged(peer);
+                        throw RefusedException.keyChanged(peer.name(), keys);
                     }
-                    handshake.keys().pin(peer);
-                    runSession(link);
+                    keys.pin(peer);
+                    runSession(link, peer);
                 }
             }
+        } finally {
+            link.close();
         }
     }
 
-    private void runSession(PeerConnection link) {
-        Session current = new Session(link, new ConcurrentHashMap<>());
+    private void runSession(Session current, AuthenticatedPeer peer) {
         // Set the session first: with a name and no failure, state() already reports "connected".
         session = current;
-        name = link.peer().name();
+        name = peer.name();
         failure = null;
         pauseNanos = limits.retryMin().toNanos();
         LOG.info("Peers: connected to {} at {}", name, PeerServer.text(address));
-        RefusedException end = new RefusedException(PeerRefusal.CUT_OFF, "closed");
-        try {
-            while (!closed) {
-                Frames.Frame answer = link.read();
-                CompletableFuture<String> pendingAnswer = current.pending().remove(answer.number());
-                if (pendingAnswer != null) {
-                    pendingAnswer.complete(answer.body());
-                }
-            }
-        } catch (RefusedException e) {
-            end = e;
-            log.refused(e.refusal(), name + " at " + PeerServer.text(address), Handshake.message(e));
-        } catch (IOException e) {
-            end = new RefusedException(PeerRefusal.CUT_OFF, Handshake.message(e));
+        if (closed) {
+            current.close();
+        }
+        RefusedException end = current.outcome.join();
+        if (end.refusal() != PeerRefusal.CUT_OFF) {
+            log.refused(end.refusal(), name + " at " + PeerServer.text(address), end.detail());
         }
         failure = end;
         session = null;
         names.release(this);
-        for (CompletableFuture<String> pendingAnswer : current.pending().values()) {
-            pendingAnswer.completeExceptionally(end);
-        }
         if (!closed) {
-            LOG.warn("Peers: no longer connected to {}: {}", name, Handshake.message(end));
+            LOG.warn(
+                    "Peers: no longer connected to {}: {}",
+                    name,
+                    end.detail().isEmpty() ? end.refusal().text() : end.detail());
             onRelease.accept(this);
         }
     }
@@ -172,7 +246,7 @@ final class PeerClient implements AutoCloseable {
         pauseNanos = Math.min(pauseNanos * 2, limits.retryMax().toNanos());
         // An agent that is down does not count as a refusal.
         if (!closed && e.refusal() != PeerRefusal.UNREACHABLE && e.refusal() != PeerRefusal.CUT_OFF) {
-            log.refused(e.refusal(), PeerServer.text(address), Handshake.message(e));
+            log.refused(e.refusal(), PeerServer.text(address), e.detail());
         }
     }
 
@@ -194,36 +268,32 @@ final class PeerClient implements AutoCloseable {
             return new ChannelResponse.None(
                     state.refusal() == null ? PeerRefusal.UNREACHABLE : state.refusal(), state.detail());
         }
-        if (current.pending().size() >= MAX_PENDING) {
+        if (current.pending.size() >= MAX_PENDING) {
             return new ChannelResponse.None(PeerRefusal.TOO_MANY, MAX_PENDING + " requests wait for an answer");
         }
         int number = numbers.incrementAndGet();
-        CompletableFuture<String> answer = new CompletableFuture<>();
-        current.pending().put(number, answer);
-        long start = System.nanoTime();
+        CompletableFuture<ChannelResponse> answer = new CompletableFuture<>();
+        current.pending.put(number, answer);
         try {
-            current.link().write(new Frames.Frame(number, request), timeout);
-            if (!current.equals(session)) {
-                return new ChannelResponse.None(PeerRefusal.CUT_OFF, "the connection has just ended");
-            }
-            Duration remaining = timeout.minusNanos(System.nanoTime() - start);
-            return new ChannelResponse.Answer(answer.get(Math.max(0, remaining.toNanos()), TimeUnit.NANOSECONDS));
+            var _ = current.send(number, request);
+            return current.outcome.isDone()
+                    ? answer.getNow(ENDED)
+                    : answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            if (current.link().silence().compareTo(limits.silence()) >= 0) {
+            if (current.silence().compareTo(limits.silence()) >= 0) {
                 // The host or the route is down. The kernel would need 15 minutes to notice.
-                current.link().close();
+                current.close();
             }
             return new ChannelResponse.None(PeerRefusal.TOO_SLOW, "no answer within " + timeout.toMillis() + " ms");
         } catch (RefusedException e) {
-            return new ChannelResponse.None(e.refusal(), Handshake.message(e));
-        } catch (IOException | ExecutionException e) {
-            current.link().close();
-            return new ChannelResponse.None(PeerRefusal.CUT_OFF, "the connection ended");
+            return new ChannelResponse.None(e.refusal(), e.detail());
+        } catch (ExecutionException e) {
+            return ENDED;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new ChannelResponse.None(PeerRefusal.CUT_OFF, "interrupted");
         } finally {
-            current.pending().remove(number);
+            current.pending.remove(number);
         }
     }
 
@@ -233,7 +303,7 @@ final class PeerClient implements AutoCloseable {
         wake();
         Session current = session;
         if (current != null) {
-            current.link().close();
+            current.close();
         }
         names.release(this);
     }

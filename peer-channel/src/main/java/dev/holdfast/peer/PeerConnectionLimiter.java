@@ -102,20 +102,11 @@ final class PeerConnectionLimiter {
             }
         }
 
-        /** Waits until the rate limit allows a handshake. */
-        void awaitTurn() throws RefusedException, InterruptedException {
-            while (!takeTurn()) {
-                Thread.sleep(limits.handshakeInterval());
-            }
-        }
-
-        private boolean takeTurn() throws RefusedException {
+        /** {@return whether the rate limit allows a handshake now} */
+        boolean takeTurn() {
             synchronized (PeerConnectionLimiter.this) {
-                if (pool == null) {
-                    throw new RefusedException(PeerRefusal.CUT_OFF, "dropped for a newer connection");
-                }
                 long now = System.nanoTime();
-                if (now - pool.nextTurnNanos < 0) {
+                if (pool == null || now - pool.nextTurnNanos < 0) {
                     return false;
                 }
                 pool.nextTurnNanos = now + limits.handshakeInterval().toNanos();

@@ -1,16 +1,21 @@
 package dev.holdfast.peer;
 
-import java.io.EOFException;
+import dev.holdfast.peer.PeerTrustManager.AuthenticatedPeer;
+import dev.holdfast.peer.net.Deadline;
+import dev.holdfast.peer.net.Listener;
+import dev.holdfast.peer.net.NetworkLoop;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.AbstractSniHandler;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.time.Duration;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.locks.LockSupport;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -21,21 +26,18 @@ import org.slf4j.LoggerFactory;
 final class PeerServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
     private static final Duration RETRY = Duration.ofSeconds(2);
-    private static final int BACKLOG = 64;
-    private static final long EVICTION_PAUSE_NANOS = 1_000_000;
 
     private final InetSocketAddress listen;
-    private final Handshake handshake;
+    private final TlsIdentity identity;
+    private final PinnedAgentKeys keys;
     private final PeerLimits limits;
     private final PeerChannel.PeerHandler handler;
     private final RefusalLog log;
     private final Predicate<InetAddress> expected;
     private final Consumer<InetSocketAddress> onPeerConnected;
     private final PeerConnectionLimiter limiter;
-    private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
-    private final Semaphore closing = new Semaphore(0);
     private volatile boolean closed;
-    private volatile @Nullable ServerSocket server;
+    private volatile @Nullable Listener listener;
     private volatile String fault = "not started";
 
     /**
@@ -44,14 +46,17 @@ final class PeerServer implements AutoCloseable {
      */
     PeerServer(
             InetSocketAddress listen,
-            Handshake handshake,
+            TlsIdentity identity,
+            PinnedAgentKeys keys,
+            PeerLimits limits,
             PeerChannel.PeerHandler handler,
             RefusalLog log,
             Predicate<InetAddress> expected,
             Consumer<InetSocketAddress> onPeerConnected) {
         this.listen = listen;
-        this.handshake = handshake;
-        this.limits = handshake.limits();
+        this.identity = identity;
+        this.keys = keys;
+        this.limits = limits;
         this.handler = handler;
         this.log = log;
         this.expected = expected;
@@ -59,9 +64,24 @@ final class PeerServer implements AutoCloseable {
         this.limiter = new PeerConnectionLimiter(limits);
     }
 
-    void start() {
-        open();
-        Thread.ofVirtual().name("peer-accept").start(this::run);
+    synchronized void start() {
+        if (closed) {
+            return;
+        }
+        try {
+            // The limiter decides who has to go.
+            listener = new Listener(listen, Integer.MAX_VALUE, client -> new Session(client).open());
+            fault = "";
+            LOG.info("Peers: listening at {}", text(listen));
+        } catch (IOException e) {
+            String reason = "cannot listen at " + text(listen) + ": " + e.getMessage();
+            if (!reason.equals(fault)) {
+                LOG.warn("Peers: {}; trying again", reason);
+            }
+            fault = reason;
+            var _ = NetworkLoop.LOOP.schedule(
+                    () -> Thread.startVirtualThread(this::start), RETRY.toMillis(), TimeUnit.MILLISECONDS);
+        }
     }
 
     /** {@return why nobody can connect; empty if they can} */
@@ -71,170 +91,167 @@ final class PeerServer implements AutoCloseable {
 
     /** {@return the port, or 0 if it does not listen} */
     int port() {
-        ServerSocket open = server;
-        return open == null ? 0 : open.getLocalPort();
+        Listener open = listener;
+        return open == null ? 0 : ((InetSocketAddress) open.address()).getPort();
     }
 
     int connections() {
         return limiter.connections();
     }
 
-    private void open() {
-        try {
-            // With a bound address the constructor leaves nothing open when it fails.
-            server = new ServerSocket(listen.getPort(), BACKLOG, listen.getAddress());
-            fault = "";
-            LOG.info("Peers: listening at {}", text(listen));
-        } catch (IOException e) {
-            String reason = "cannot listen at " + text(listen) + ": " + Handshake.message(e);
-            if (!reason.equals(fault)) {
-                LOG.warn("Peers: {}; trying again", reason);
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (listener != null) {
+            listener.close();
+        }
+    }
+
+    /** One client. The pinned keys are on disk and the handler may block, so both are asked on virtual threads. */
+    private final class Session extends PeerConnection {
+        private final InetSocketAddress from;
+        private final PeerConnectionLimiter.Slot slot;
+        private final Queue<Frame> waiting = new ArrayDeque<>();
+        private @Nullable AuthenticatedPeer greeted;
+        private boolean authenticated;
+        private int running;
+
+        Session(Channel client) {
+            super(client, identity, limits);
+            from = (InetSocketAddress) client.remoteAddress();
+            slot = limiter.enter(from.getAddress(), expected.test(from.getAddress()), this::evict);
+        }
+
+        void open() {
+            var _ = channel.closeFuture().addListener(_ -> slot.close());
+            start(new Gate());
+        }
+
+        private void evict() {
+            end(PeerRefusal.TOO_MANY, "");
+            NetworkLoop.reset(channel);
+            // Accept nobody for a moment, so that a peer has time to knock before a flood pushes it out.
+            var server = channel.parent().config();
+            if (server.isAutoRead()) {
+                server.setAutoRead(false);
+                var _ = channel.eventLoop().schedule(() -> server.setAutoRead(true), 1, TimeUnit.MILLISECONDS);
             }
-            fault = reason;
         }
-    }
 
-    private void run() {
-        while (!closed) {
-            ServerSocket open = server;
-            try {
-                if (open == null) {
-                    pause();
-                    open();
-                } else {
-                    admit(open.accept());
-                }
-            } catch (IOException e) {
-                // Probably out of file descriptors. Waiting clients are accepted later.
-                if (!closed) {
-                    log.refused(PeerRefusal.TOO_MANY, "a connection", Handshake.message(e));
-                    pause();
-                }
+        /** Looks for the knock, and delays TLS until it is this client's turn. */
+        private final class Gate extends AbstractSniHandler<Boolean> {
+            private final Promise<Boolean> turn = channel.eventLoop().newPromise();
+            private final Deadline nextTry = new Deadline(channel, this::tryTurn);
+
+            Gate() {
+                super(HANDSHAKE_BYTES, 0);
             }
-        }
-        closeServer();
-    }
 
-    private void pause() {
-        try {
-            if (closing.tryAcquire(RETRY.toMillis(), java.util.concurrent.TimeUnit.MILLISECONDS)) {
-                closing.release();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private void admit(Socket raw) {
-        InetAddress from = raw.getInetAddress();
-        PeerConnectionLimiter.Slot slot = limiter.enter(from, expected.test(from), () -> {
-            log.refused(PeerRefusal.TOO_MANY, text(raw), "");
-            reset(raw);
-            // Let the remaining connections make progress.
-            LockSupport.parkNanos(EVICTION_PAUSE_NANOS);
-        });
-        sockets.add(raw);
-        Thread.ofVirtual().name("peer-" + text(raw)).start(() -> serve(raw, slot));
-        if (closed) {
-            SocketDeadlines.close(raw);
-        }
-    }
-
-    private void serve(Socket raw, PeerConnectionLimiter.Slot slot) {
-        try (slot;
-                raw) {
-            PeerConnection link = handshake.accept(raw, knocked -> {
-                if (knocked) {
+            @Override
+            protected Future<Boolean> lookup(ChannelHandlerContext context, @Nullable String serverName) {
+                if (serverName != null
+                        && channel.localAddress() instanceof InetSocketAddress local
+                        && identity.isKnock(serverName, local.getAddress())) {
                     slot.knock();
                 }
-                slot.awaitTurn();
-            });
-            if (!slot.markAuthenticated()) {
-                throw new RefusedException(PeerRefusal.TOO_MANY, "");
+                tryTurn();
+                return turn;
             }
-            onPeerConnected.accept((InetSocketAddress) raw.getRemoteSocketAddress());
-            answer(link);
-        } catch (RefusedException e) {
-            if (!closed) {
-                log.refused(e.refusal(), text(raw), Handshake.message(e));
-            }
-        } catch (IOException e) {
-            // A disconnect is not an error here.
-            LOG.debug("Peers: {} has gone: {}", text(raw), Handshake.message(e));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } finally {
-            sockets.remove(raw);
-        }
-    }
 
-    private void answer(PeerConnection link) throws IOException, InterruptedException {
-        Semaphore open = new Semaphore(limits.requestsPerConnection());
-        while (true) {
-            Frames.Frame request;
-            try {
-                request = link.read();
-            } catch (EOFException e) {
+            private void tryTurn() {
+                if (slot.takeTurn()) {
+                    turn.trySuccess(true);
+                } else {
+                    nextTry.start(limits.handshakeInterval());
+                }
+            }
+
+            @Override
+            protected void onLookupComplete(
+                    ChannelHandlerContext context, @Nullable String serverName, Future<Boolean> done) {
+                context.pipeline().replace(this, "tls", tls(null));
+            }
+        }
+
+        @Override
+        void onAuthenticated(AuthenticatedPeer peer) {
+            if (!slot.markAuthenticated()) {
+                end(PeerRefusal.TOO_MANY, "");
                 return;
             }
-            // Another key may have been pinned for this name since the handshake.
-            if (handshake.keys().isPinnedToOtherKey(link.peer())) {
-                throw handshake.keyChanged(link.peer());
-            }
-            open.acquire();
-            Thread.startVirtualThread(() -> {
-                try {
-                    answer(link, request);
-                } finally {
-                    open.release();
+            authenticated = true;
+            expectFrame();
+            Thread.startVirtualThread(() -> greet(peer));
+        }
+
+        private void greet(AuthenticatedPeer peer) {
+            try {
+                if (keys.isPinnedToOtherKey(peer)) {
+                    RefusedException reason = RefusedException.keyChanged(peer.name(), keys);
+                    // Count it first: the client leaves as soon as it is told.
+                    channel.eventLoop().execute(() -> report(reason));
+                    var _ = send(GREETING, reason.refusal().label()).addListener(_ -> end(reason));
+                    return;
                 }
-            });
+                var _ = send(GREETING, "").addListener(_ -> {
+                    greeted = peer;
+                    dispatch();
+                });
+                onPeerConnected.accept(from);
+            } catch (RefusedException e) {
+                end(e);
+            }
         }
-    }
 
-    private void answer(PeerConnection link, Frames.Frame request) {
-        try (var _ = link.startDeadline(limits.request())) {
-            String body = handler.answer(link.peer().name(), request.body());
-            link.write(new Frames.Frame(request.number(), body), limits.request());
-        } catch (IOException e) {
-            link.close();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            link.close();
-        } catch (RuntimeException e) {
-            LOG.error(
-                    "Peers: a request of {} could not be answered", link.peer().name(), e);
-            link.close();
+        @Override
+        void onFrame(Frame request) {
+            waiting.add(request);
+            dispatch();
         }
-    }
 
-    /** Closes with a TCP reset, so that the kernel keeps no state. */
-    private static void reset(Socket raw) {
-        try {
-            raw.setSoLinger(true, 0);
-        } catch (IOException e) {
-            // Already disconnected.
+        /** A request counts until its answer is sent. So nothing more is read from a client that does not read. */
+        private void dispatch() {
+            AuthenticatedPeer peer = greeted;
+            while (peer != null
+                    && channel.isActive()
+                    && running < limits.requestsPerConnection()
+                    && !waiting.isEmpty()) {
+                Frame request = waiting.remove();
+                running++;
+                Thread.startVirtualThread(() -> answer(peer, request));
+            }
+            channel.config().setAutoRead(waiting.isEmpty());
         }
-        SocketDeadlines.close(raw);
-    }
 
-    private void closeServer() {
-        ServerSocket open = server;
-        if (open != null) {
-            SocketDeadlines.close(open);
+        private void answer(AuthenticatedPeer peer, Frame request) {
+            Future<?> timer = startRequestTimer();
+            try {
+                // Another key may have been pinned for this name since the handshake.
+                if (keys.isPinnedToOtherKey(peer)) {
+                    throw RefusedException.keyChanged(peer.name(), keys);
+                }
+                String answer = handler.answer(peer.name(), request.body());
+                var _ = send(request.number(), answer).addListener(_ -> {
+                    running--;
+                    dispatch();
+                });
+            } catch (RefusedException e) {
+                end(e);
+            } catch (RuntimeException e) {
+                LOG.error("Peers: a request of {} could not be answered", peer.name(), e);
+                end(PeerRefusal.CUT_OFF, "");
+            } finally {
+                timer.cancel(false);
+            }
         }
-    }
 
-    @Override
-    public void close() {
-        closed = true;
-        closing.release();
-        closeServer();
-        sockets.forEach(SocketDeadlines::close);
-    }
-
-    private static String text(Socket socket) {
-        return socket.getRemoteSocketAddress() instanceof InetSocketAddress remote ? text(remote) : "somebody";
+        @Override
+        void onEnd(RefusedException reason) {
+            // A peer may leave whenever it likes.
+            if (!closed && !(authenticated && reason.refusal() == PeerRefusal.CUT_OFF)) {
+                log.refused(reason.refusal(), text(from), reason.detail());
+            }
+        }
     }
 
     static String text(InetSocketAddress address) {

@@ -51,13 +51,18 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
         }
     }
 
-    AuthenticatedPeer authenticate(Certificate @Nullable [] chain) throws DistrustException {
+    private void authenticate(Certificate @Nullable [] chain) throws DistrustException {
         if (chain == null || chain.length != 1 || !(chain[0] instanceof X509Certificate certificate)) {
             throw new DistrustException(PeerRefusal.WRONG_SECRET);
         }
         if (authorities.stream().noneMatch(authority -> isSignedBy(certificate, authority))) {
             throw new DistrustException(PeerRefusal.WRONG_SECRET);
         }
+        var _ = identify(certificate);
+    }
+
+    /** Reads a certificate that the handshake has accepted. */
+    static AuthenticatedPeer identify(X509Certificate certificate) throws DistrustException {
         var subject = SUBJECT.matcher(certificate.getSubjectX500Principal().getName());
         if (!subject.matches()) {
             throw new DistrustException(PeerRefusal.BAD_NAME);

@@ -3,7 +3,6 @@ package dev.holdfast.peer;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.Principal;
@@ -17,14 +16,16 @@ import java.util.Date;
 import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SNIHostName;
-import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.jspecify.annotations.Nullable;
 
 /** This agent's TLS setup: its key, a certificate created at start, and the trusted authorities. */
 final class TlsIdentity {
@@ -41,7 +42,6 @@ final class TlsIdentity {
     private final String name;
     private final BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);
     private final List<ClusterSecret> secrets;
-    private final PeerTrustManager trust;
     private final SSLContext context;
 
     /** @param secrets the first signs; all are accepted */
@@ -53,7 +53,7 @@ final class TlsIdentity {
             authorities.add(CertificateAuthority.of(secret));
         }
         PinnedAgentKeys.OwnKey own = keys.own();
-        this.trust = new PeerTrustManager(
+        PeerTrustManager trust = new PeerTrustManager(
                 authorities.stream().map(KeyPair::getPublic).toList());
         X509Certificate certificate = certificate(own, authorities.getFirst().getPrivate());
         this.context = SSLContext.getInstance("TLSv1.3");
@@ -85,19 +85,23 @@ final class TlsIdentity {
         return name;
     }
 
-    /** {@return the server name to send to that address, see {@link CertificateAuthority#knock}} */
-    SNIServerName knock(InetAddress at) {
-        return new SNIHostName(CertificateAuthority.knock(secrets.getFirst(), at));
+    /** @param server the address to connect to; null to be the server */
+    SSLEngine engine(@Nullable InetAddress server) {
+        SSLEngine engine = context.createSSLEngine();
+        engine.setUseClientMode(server != null);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setProtocols(new String[] {"TLSv1.3"});
+        parameters.setNeedClientAuth(true);
+        if (server != null) {
+            parameters.setServerNames(List.of(new SNIHostName(CertificateAuthority.knock(secrets.getFirst(), server))));
+        }
+        engine.setSSLParameters(parameters);
+        return engine;
     }
 
-    /** {@return whether a message contains the knock of one of our secrets} */
-    boolean hasKnock(byte[] message, InetAddress localAddress) {
-        String text = new String(message, StandardCharsets.ISO_8859_1);
-        return secrets.stream().anyMatch(secret -> text.contains(CertificateAuthority.knock(secret, localAddress)));
-    }
-
-    PeerTrustManager trust() {
-        return trust;
+    /** {@return whether a server name is the {@linkplain CertificateAuthority#knock knock} of one of our secrets} */
+    boolean isKnock(String serverName, InetAddress localAddress) {
+        return secrets.stream().anyMatch(secret -> serverName.equals(CertificateAuthority.knock(secret, localAddress)));
     }
 
     SSLContext context() {
@@ -136,6 +140,16 @@ final class TlsIdentity {
 
         @Override
         public String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
+            return ALIAS;
+        }
+
+        @Override
+        public String chooseEngineClientAlias(String[] types, Principal[] issuers, SSLEngine engine) {
+            return ALIAS;
+        }
+
+        @Override
+        public String chooseEngineServerAlias(String type, Principal[] issuers, SSLEngine engine) {
             return ALIAS;
         }
 

@@ -18,11 +18,7 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.holdfast.vrrp..",
-                        "dev.holdfast.swarm..",
-                        "dev.holdfast.agent..",
-                        "com.fasterxml..",
-                        "io.netty..")
+                        "dev.holdfast.vrrp..", "dev.holdfast.swarm..", "dev.holdfast.agent..", "com.fasterxml..")
                 .check(CLASSES);
     }
 

@@ -113,6 +113,15 @@ class HostilePeersTest {
                 .isPositive();
     }
 
+    @Test
+    void aHandshakeHasALimitedSize() throws Exception {
+        Socket socket = plain();
+        socket.getOutputStream().write(new byte[] {0x16, 3, 3, 0x40, 0});
+        socket.getOutputStream().write(new byte[PeerConnection.HANDSHAKE_BYTES]);
+        assertThat(isClosed(socket)).isTrue();
+        Rig.awaitRefusal(b, PeerRefusal.TOO_LARGE);
+    }
+
     /** What another agent sent, said once more: keys are new for each connection, so it means nothing. */
     @Test
     void aRecordedConnectionCantBeReplayed() throws Exception {
@@ -342,7 +351,10 @@ class HostilePeersTest {
             Rig.Agent c = rig.agent("c", Rig.OLD);
             c.channel()
                     .connect(List.of(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), other.getLocalPort())));
-            Rig.awaitRefusal(c, PeerRefusal.HANDSHAKE_FAILED);
+            Rig.awaitRefusal(c, PeerRefusal.NOT_TLS);
+            assertThat(c.channel().peers())
+                    .as("a stranger's words")
+                    .allMatch(peer -> peer.detail().isEmpty());
             assertThat(c.channel().peers()).noneMatch(PeerState::connected);
             c.channel().close();
         }

@@ -5,10 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
+import dev.holdfast.peer.net.Listener;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -257,6 +263,30 @@ class PeerChannelTest {
                         ChannelResponse.None.class,
                         none -> assertThat(none.reason()).isEqualTo(PeerRefusal.TOO_LARGE));
         assertThat(a.ask("b", "x")).isInstanceOf(ChannelResponse.Answer.class);
+    }
+
+    @Test
+    void manyOfTheLongestMessagesPassAtOnce() throws Exception {
+        Rig.Agent a = rig.agent("a", Rig.OLD);
+        a.connect(rig.agent("b", Rig.LIMITS, (from, request) -> request, Rig.OLD));
+        Rig.awaitConnected(a, "b");
+        String longest = "é".repeat(Rig.LIMITS.frameBytes() / 2);
+        var answers = Stream.generate(
+                        () -> CompletableFuture.supplyAsync(() -> a.ask("b", longest), Thread::startVirtualThread))
+                .limit(16)
+                .toList();
+        assertThat(answers).map(CompletableFuture::join).containsOnly(new ChannelResponse.Answer(longest));
+    }
+
+    /** A reload opens it again at once. */
+    @Test
+    void aClosedPortIsFree() throws Exception {
+        SocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.77"), 0);
+        for (int i = 0; i < 100; i++) {
+            try (Listener listener = new Listener(address, 1, _ -> {})) {
+                address = listener.address();
+            }
+        }
     }
 
     @Test

@@ -97,7 +97,7 @@ class PeerConnectionLimiterTest {
         long start = System.nanoTime();
         for (int i = 0; i < 5; i++) {
             try (Slot place = enter(PEER, true)) {
-                place.awaitTurn();
+                Rig.await("its turn", place::takeTurn);
             }
         }
         assertThat(Duration.ofNanos(System.nanoTime() - start))
@@ -110,11 +110,13 @@ class PeerConnectionLimiterTest {
         Duration any = Duration.ofSeconds(1);
         PeerConnectionLimiter slow = new PeerConnectionLimiter(
                 new PeerLimits(128, 8, 32, Duration.ofHours(1), 4, 1024, any, any, any, any, any, any));
-        slow.enter(PEER, true, () -> {}).awaitTurn();
-        slow.enter(InetAddress.ofLiteral("192.0.2.1"), false, () -> {}).awaitTurn();
+        assertThat(slow.enter(PEER, true, () -> {}).takeTurn()).isTrue();
+        assertThat(slow.enter(InetAddress.ofLiteral("192.0.2.1"), false, () -> {})
+                        .takeTurn())
+                .isTrue();
         Slot peer = slow.enter(PEER, true, () -> {});
         peer.knock();
-        peer.awaitTurn();
+        assertThat(peer.takeTurn()).isTrue();
         assertThat(peer.markAuthenticated()).isTrue();
     }
 }

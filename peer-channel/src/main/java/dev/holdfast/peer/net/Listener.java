@@ -1,0 +1,85 @@
+package dev.holdfast.peer.net;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A listening TCP or Unix socket and its clients. Opening and closing wait for the loop, so don't do them on it. */
+public final class Listener implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
+    private static final int BACKLOG = 64;
+
+    private final ChannelGroup clients = new DefaultChannelGroup(NetworkLoop.LOOP, true);
+    private final Channel server;
+
+    /**
+     * Starts listening.
+     *
+     * @param maxClients further clients are disconnected at once
+     * @param onClient adds a new client's handlers; runs on the loop
+     * @throws IOException if the address can't be bound; nothing stays open then
+     */
+    public Listener(SocketAddress address, int maxClients, Consumer<Channel> onClient) throws IOException {
+        ChannelFuture bound = new ServerBootstrap()
+                .group(NetworkLoop.LOOP)
+                .channel(
+                        address instanceof InetSocketAddress
+                                ? NioServerSocketChannel.class
+                                : NioServerDomainSocketChannel.class)
+                .option(ChannelOption.SO_BACKLOG, BACKLOG)
+                .childHandler(NetworkLoop.initializer(client -> {
+                    if (clients.size() >= maxClients) {
+                        NetworkLoop.close(client);
+                    } else {
+                        onClient.accept(client);
+                        clients.add(client);
+                    }
+                }))
+                .bind(address)
+                .awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            throw new IOException(NetworkLoop.reason(bound.cause()), bound.cause());
+        }
+        server = bound.channel();
+        server.pipeline().addLast(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+                // Out of descriptors, most likely. Netty tries again after a second.
+                LOG.warn("A connection can't be accepted: {}", NetworkLoop.reason(cause));
+            }
+        });
+    }
+
+    public SocketAddress address() {
+        return server.localAddress();
+    }
+
+    /** Waits until the present clients are gone, or the time is over. */
+    public void awaitClients(Duration limit) {
+        clients.newCloseFuture().awaitUninterruptibly(limit.toMillis());
+    }
+
+    /** Disconnects all clients. Afterwards the address is free. */
+    @Override
+    public void close() {
+        var _ = server.close().awaitUninterruptibly();
+        var _ = clients.close();
+        // The JDK releases a socket only in the selector's next turn.
+        var _ = NetworkLoop.LOOP.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly();
+    }
+}
