@@ -70,8 +70,8 @@ final class ClusterStatusCollector {
         ObjectNode agent = JSON.createObjectNode().put("address", peer.host());
         PeerReply reply =
                 peer.connected() ? channel.apply(peer.name(), request) : new PeerReply.NoAnswer(peer.reason());
-        if (reply instanceof PeerReply.Status(PeerReply.Document document, Instant at)) {
-            long skew = at.getEpochSecond() - Instant.now().getEpochSecond();
+        if (reply instanceof PeerReply.Status(PeerReply.Document document, long theirTime)) {
+            long skew = Math.clamp(theirTime - Instant.now().getEpochSecond(), -Integer.MAX_VALUE, Integer.MAX_VALUE);
             return read(peer.name(), document)
                     .map(status -> agent.put("clockSkewSeconds", skew).<ObjectNode>set("status", status))
                     .orElseGet(() -> agent.put("node", peer.name()).put("error", "its status can't be read"));

@@ -75,8 +75,8 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     /** Answers another agent. */
     PeerReply answer(PeerRequest.Status request) {
         return own().map(status -> request.brief() ? StatusJson.minimal(status) : status)
-                .<PeerReply>map(
-                        status -> new PeerReply.Status(new PeerReply.Document(status.toString()), Instant.now()))
+                .<PeerReply>map(status -> new PeerReply.Status(
+                        new PeerReply.Document(status.toString()), Instant.now().getEpochSecond()))
                 .orElseGet(() -> new PeerReply.NoAnswer("its event loop does not answer"));
     }
 

@@ -25,7 +25,7 @@ class ClusterStatusCollectorTest {
 
     private static ObjectNode gather(String status, PeersStatus.Peer... peers) {
         String message = PeerCodec.encode(new PeerReply.Status(
-                new PeerReply.Document(status), Instant.now().plusSeconds(600)));
+                new PeerReply.Document(status), Instant.now().getEpochSecond() + 600));
         assertThat(message).hasSizeLessThan(PeerLimits.DEFAULT.frameBytes());
         return new ClusterStatusCollector((_, _) -> {
                     try {

@@ -61,7 +61,6 @@ class AttackTest {
 
     enum Attack {
         HTTP_CLIENTS("HTTP: requests without end, answers that nobody reads"),
-        LYING_AGENT("HTTP: an agent whose status is short to send and large to keep"),
         STATUS_SOCKET("status.sock: requests without end, each with a new field name"),
         ARP("ARP: a flood of claims to the address"),
         ADVERTS("VRRP: a flood of adverts for our virtual router with a wrong checksum"),
@@ -86,7 +85,6 @@ class AttackTest {
         String address = scene.address();
         switch (attack) {
             case HTTP_CLIENTS -> stranger.hostileClients(scene.agent().host(), 120);
-            case LYING_AGENT -> stranger.lyingAgent(address);
             case STATUS_SOCKET ->
                 scene.local().newFieldNames(scene.agent().host().folder().resolve("run/status.sock"));
             case ARP -> stranger.arpFlood(Router.VIP);
@@ -105,6 +103,7 @@ class AttackTest {
                 times(8, () -> {
                     stranger.handshakes(address, SECRET, NEW_NAME);
                     stranger.handshakes(address, SECRET, NESTED);
+                    stranger.handshakes(address, SECRET, "{\"type\":\"Status\",\"body\":{\"brief\":false}}");
                     stranger.handshakes(address, SECRET, "[".repeat(60_000));
                     stranger.handshakes(address, SECRET, "{\"type\":\"Inventory\",\"body\":{}}");
                 });

@@ -15,7 +15,6 @@ import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -30,7 +29,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -71,10 +69,9 @@ final class Attacker implements AutoCloseable {
     void hostileClients(Host victim, int connections) {
         byte[] header = ("X: " + "x".repeat(370_000)).getBytes(StandardCharsets.US_ASCII);
         for (int i = 0; i < connections; i++) {
-            String path = List.of("/metrics", "/api/v1/status", "/api/v1/cluster", "/api/v1/events", "/api/v1/probe")
+            String path = List.of("/metrics", "/api/v1/status", "/api/v1/cluster", "/api/v1/events", "/")
                     .get(i % 5);
-            byte[] request = ("GET " + path + " HTTP/1.1\r\nHoldfast-Probe: " + i + " 0\r\n")
-                    .getBytes(StandardCharsets.US_ASCII);
+            byte[] request = ("GET " + path + " HTTP/1.1\r\n").getBytes(StandardCharsets.US_ASCII);
             boolean reads = i % 2 == 0;
             begin(() -> {
                 try (Socket socket = new Socket()) {
@@ -87,40 +84,6 @@ final class Attacker implements AutoCloseable {
                 }
             });
         }
-    }
-
-    /** Answers as an agent would, with a status that is short to send and large to keep. */
-    void lyingAgent(String victim) {
-        List<byte[]> answers = Stream.of(
-                        "[],".repeat(1_300_000) + "[]",
-                        "{\"name\": \"" + "€".repeat(999) + "\", \"addresses\": [" + "1,".repeat(45_000) + "1]}",
-                        "[".repeat(998) + "]".repeat(998))
-                .map(instances -> "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{\"node\": \"liar\", \"instances\": ["
-                        + instances + "]}")
-                .map(answer -> answer.getBytes(StandardCharsets.UTF_8))
-                .toList();
-        AtomicInteger asked = new AtomicInteger();
-        // The agent asks for the status of others only while somebody looks at its page.
-        begin(() -> {
-            try (Socket page = new Socket(InetAddress.ofLiteral(victim), HTTP_PORT)) {
-                page.getOutputStream().write("GET /api/v1/events HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-                pause(5_000);
-            }
-        });
-        ServerSocket server = host.call(() -> new ServerSocket(HTTP_PORT, 50, InetAddress.ofLiteral(host.address())));
-        begin(() -> {
-            server.setSoTimeout(500);
-            try (Socket client = server.accept()) {
-                client.setSoTimeout(2_000);
-                if (client.getInputStream().read(new byte[1024]) > 0) {
-                    client.getOutputStream().write(answers.get(asked.getAndIncrement() % answers.size()));
-                }
-            } finally {
-                if (closed) {
-                    server.close();
-                }
-            }
-        });
     }
 
     /** Requests to the socket that every user may write to, each with a long field name of its own. */

@@ -22,7 +22,6 @@ import com.fasterxml.jackson.databind.deser.std.StringDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.databind.type.LogicalType;
 import dev.holdfast.agent.text.Printable;
 import dev.holdfast.peer.PeerRefusal;
@@ -33,7 +32,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -92,9 +90,7 @@ public final class PeerCodec {
             .addModule(new SimpleModule()
                     .addDeserializer(String.class, new PlainText())
                     .addSerializer(PeerReply.Document.class, new Compress())
-                    .addDeserializer(PeerReply.Document.class, new Expand())
-                    .addSerializer(Instant.class, ToStringSerializer.instance)
-                    .addDeserializer(Instant.class, new Timestamp()))
+                    .addDeserializer(PeerReply.Document.class, new Expand()))
             .build();
 
     /** Sanitizes strings from peers, because they appear in logs and on terminals. */
@@ -104,13 +100,6 @@ public final class PeerCodec {
         @Override
         public String deserialize(JsonParser parser, DeserializationContext context) throws IOException {
             return Printable.shortLine(super.deserialize(parser, context));
-        }
-    }
-
-    private static final class Timestamp extends JsonDeserializer<Instant> {
-        @Override
-        public Instant deserialize(JsonParser parser, DeserializationContext context) throws IOException {
-            return Instant.parse(parser.getText());
         }
     }
 

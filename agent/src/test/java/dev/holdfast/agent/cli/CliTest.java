@@ -167,7 +167,7 @@ class CliTest {
     @Test
     void theJournalIsToldWhatIsAnErrorAndWhatIsAWarning() throws IOException {
         Path file = write("keepalived.conf", KEEPALIVED.replace("virtual_router_id", "virtual_routr_id"));
-        new Cli(this::start, new PrintWriter(out), Cli.withLevels(new PrintWriter(err)))
+        new Cli(this::start, new Output(new PrintWriter(out), Cli.withLevels(new PrintWriter(err)), Terminal.NONE))
                 .run("run", "--keepalived-conf", file.toString());
         assertThat(err.toString().lines())
                 .isNotEmpty()

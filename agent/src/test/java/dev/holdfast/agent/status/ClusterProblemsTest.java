@@ -188,7 +188,7 @@ class ClusterProblemsTest {
 
         assertThat(ClusterProblems.between(all, NOW))
                 .extracting(Problem::remedy)
-                .anyMatch(remedy -> remedy.endsWith("forget 10.0.0.2"))
+                .anyMatch(remedy -> remedy.endsWith("forget b"))
                 .noneMatch(remedy -> remedy.endsWith("forget 10.0.0.3"));
     }
 

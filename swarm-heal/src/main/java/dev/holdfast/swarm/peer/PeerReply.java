@@ -4,7 +4,6 @@ import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.cluster.SwarmObjects;
 import dev.holdfast.swarm.plan.Reason;
-import java.time.Instant;
 import java.util.List;
 
 /** The reply to a {@link PeerRequest}. */
@@ -28,7 +27,7 @@ public sealed interface PeerReply {
     record Report(AgentReport theirs) implements PeerReply {}
 
     /** The peer's status, and the time on its clock. */
-    record Status(Document status, Instant at) implements PeerReply {}
+    record Status(Document status, long epochSecond) implements PeerReply {}
 
     /** JSON that may be longer than a message. It travels compressed. */
     record Document(String json) {}
