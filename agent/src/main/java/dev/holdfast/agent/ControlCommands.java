@@ -43,7 +43,7 @@ final class ControlCommands {
             ObjectNode result = TestCommandHandler.run(
                     () -> views.all().orElseGet(JsonNodeFactory.instance::objectNode),
                     swarmPolls.latest(),
-                    config.get().swarm().dockerHost(),
+                    swarm.client().orElse(null),
                     peers.peers(),
                     swarm.healer().orElse(null));
             if (!result.path("whole").asBoolean()) {
@@ -79,7 +79,7 @@ final class ControlCommands {
         Placements placements = swarm.status()
                                 .filter(seen -> seen.state() == SwarmState.HAS_LEADER)
                                 .isPresent()
-                        && DockerPlacements.read(config.swarm().dockerHost())
+                        && swarm.client().map(DockerPlacements::read).orElse(null)
                                 instanceof ApiReply.Ok<Placements>(Placements read)
                 ? read
                 : null;

@@ -17,6 +17,7 @@ import dev.holdfast.swarm.docker.DockerOnceEngine;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.docker.StaleLeaderDetector;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.HostUptime;
@@ -76,6 +77,7 @@ final class SwarmSupervisor implements AutoCloseable {
     private final HealListener listener;
     private final Supplier<Peers> peers;
     private final Supplier<List<InetAddress>> rivals;
+    private @Nullable EngineClient client;
     private @Nullable SwarmHealer healer;
     private @Nullable Keepers keepers;
     private @Nullable OnceKeeper onceKeeper;
@@ -117,6 +119,8 @@ final class SwarmSupervisor implements AutoCloseable {
         }
         close();
         if (wanted.enabled()) {
+            EngineClient docker = new EngineClient(wanted.dockerHost());
+            client = docker;
             AtomicReference<SwarmHealer> healerRef = new AtomicReference<>();
             Journal journal = new Journal(StateFolder.in(stateDir), HealClock.system());
             Supplier<Optional<SwarmHealer>> healerIfCreated = () -> Optional.ofNullable(healerRef.get());
@@ -130,7 +134,7 @@ final class SwarmSupervisor implements AutoCloseable {
                     HealClock.system());
             OnceKeeper newOnceKeeper = new OnceKeeper(
                     new DockerOnceEngine(
-                            wanted.dockerHost(),
+                            docker,
                             () -> healerIfCreated
                                     .get()
                                     .map(SwarmHealer::lastNodeId)
@@ -144,12 +148,12 @@ final class SwarmSupervisor implements AutoCloseable {
                     tieBreaker,
                     journal.folder());
             onceKeeper = newOnceKeeper;
-            DockerSwarmGateway engine = new DockerSwarmGateway(wanted.dockerHost(), heartbeats);
+            DockerSwarmGateway engine = new DockerSwarmGateway(docker, heartbeats);
             Keepers newKeepers = new Keepers(
                     managers,
                     wanted,
                     new KeeperDependencies(
-                            new DockerSwarmAdministration(wanted.dockerHost(), engine, journal.folder()),
+                            new DockerSwarmAdministration(docker, engine, journal.folder()),
                             peers.get(),
                             () -> healerIfCreated
                                     .get()
@@ -162,7 +166,7 @@ final class SwarmSupervisor implements AutoCloseable {
                     journal);
             SwarmHealer newHealer = new SwarmHealer(
                     wanted,
-                    dependencies(engine, new DockerServiceGateway(wanted.dockerHost(), newOnceKeeper::isFrozen)),
+                    dependencies(engine, new DockerServiceGateway(docker, newOnceKeeper::isFrozen)),
                     journal,
                     listener,
                     newKeepers,
@@ -256,6 +260,11 @@ final class SwarmSupervisor implements AutoCloseable {
                 : handler.answer(from, request);
     }
 
+    /** {@return the client of the engine; empty if the Swarm is not watched} */
+    synchronized Optional<EngineClient> client() {
+        return Optional.ofNullable(client);
+    }
+
     @Override
     public synchronized void close() {
         mastership.removeListener();
@@ -265,10 +274,8 @@ final class SwarmSupervisor implements AutoCloseable {
             healer = null;
             runningConfig = null;
         }
-        if (keepers != null) {
-            keepers.close();
-            keepers = null;
-        }
+        keepers = null;
+        client = null;
         if (onceKeeper != null) {
             onceKeeper.close();
             onceKeeper = null;

@@ -13,13 +13,13 @@ import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.services.ServiceCheck;
 import dev.holdfast.swarm.services.ServiceListReader;
-import java.net.URI;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,7 +63,7 @@ final class TestCommandHandler {
     static ObjectNode run(
             Cluster cluster,
             Optional<SwarmSnapshot> snapshot,
-            URI dockerHost,
+            @Nullable EngineClient docker,
             Peers peers,
             @Nullable SwarmHealer healer)
             throws InterruptedException {
@@ -74,9 +74,9 @@ final class TestCommandHandler {
         List<JsonNode> others = others(all);
         Map<String, JsonNode> previousCheckTimes = askToCheck(others, peers);
         boolean known = false;
-        if (snapshot.isPresent()) {
-            try (DockerServiceGateway gateway = new DockerServiceGateway(dockerHost);
-                    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        if (snapshot.isPresent() && docker != null) {
+            try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+                DockerServiceGateway gateway = new DockerServiceGateway(docker);
                 long started = System.nanoTime();
                 List<CheckResult> own = runChecks(gateway, snapshot.get(), peers, healer, threads);
                 // Look-ups that time out make a round slow. A second one would outlast the command.
@@ -127,7 +127,7 @@ final class TestCommandHandler {
                         .put("checked", false);
             }
         }
-        if (snapshot.isPresent()) {
+        if (snapshot.isPresent() && docker != null) {
             addUncheckedNodes(checks, snapshot.get(), others);
         }
         for (JsonNode agent : all.path("agents")) {

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -24,7 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class TestCommandHandlerTest {
-    private static final URI NO_ENGINE = URI.create("unix:///none");
+    private static final EngineClient NO_ENGINE = new EngineClient(URI.create("unix:///none"));
 
     @Test
     void whatOtherHostsDidNotCheckIsListed() throws Exception {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmGateway.ForceRequest;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.docker.EngineClient;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -61,48 +62,43 @@ class OverlayRecoverySoakTest {
         ForceRequest request = new ForceRequest(InetAddress.ofLiteral(host.address()), 2377, null);
         int dead = 0;
         Duration slowest = Duration.ZERO;
-        try (DockerSwarmGateway gateway = new DockerSwarmGateway(URI.create(engine.url()))) {
-            // The gateway learns the engine's data folder from a poll.
-            gateway.observe();
-            for (int i = 0; i < FORCES; i++) {
-                if (order == Order.ON_AN_ENGINE_THAT_HAS_JUST_STARTED) {
-                    engine.kill();
-                    Command.run("sh", "-c", "rm -r $0 && cp -a $0.without-quorum $0", folder)
-                            .orThrow();
-                    engine.restart(lab);
-                    keepToOneProcessor(engine.process().pid());
-                }
-                Instant called = Instant.now();
-                // A revival takes a port of the host for a moment.
-                ApiReply<String> reply = order == Order.AFTER_THE_NODE_WAS_STOPPED
-                        ? host.call(() -> gateway.reviveNetwork(request))
-                        : gateway.forceNewCluster(request);
-                // A force that succeeded can report an error.
-                Await.until("the node to lead after " + reply.text(), SwarmTrial.RAFT, () -> Swarm.leads(engine));
-                Instant answered = Instant.now();
-                if (opens(host)) {
-                    Duration took = reply instanceof ApiReply.Ok<String>
-                            ? Duration.between(answered, Instant.now())
-                            : Duration.ZERO;
-                    slowest = took.compareTo(slowest) > 0 ? took : slowest;
-                } else {
-                    dead++;
-                    Instant noticed = Instant.now();
-                    ApiReply<String> revival = host.call(() -> gateway.reviveNetwork(request));
-                    assertThat(opens(host))
-                            .as("revival after force %d: %s", i + 1, revival.text())
-                            .isTrue();
-                    awaitTask(engine);
-                    // This test waits longer than the agent, to tell a dead network from a slow one.
-                    Duration back = Duration.between(called, answered)
-                            .plus(OPENS_AFTER_ANSWER)
-                            .plus(Duration.between(noticed, Instant.now()));
-                    LOG.info(
-                            "{}: with the agent's wait, a task ran {} s after force {}",
-                            order,
-                            back.toSeconds(),
-                            i + 1);
-                }
+        DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(URI.create(engine.url())));
+        // The gateway learns the engine's data folder from a poll.
+        gateway.observe();
+        for (int i = 0; i < FORCES; i++) {
+            if (order == Order.ON_AN_ENGINE_THAT_HAS_JUST_STARTED) {
+                engine.kill();
+                Command.run("sh", "-c", "rm -r $0 && cp -a $0.without-quorum $0", folder)
+                        .orThrow();
+                engine.restart(lab);
+                keepToOneProcessor(engine.process().pid());
+            }
+            Instant called = Instant.now();
+            // A revival takes a port of the host for a moment.
+            ApiReply<String> reply = order == Order.AFTER_THE_NODE_WAS_STOPPED
+                    ? host.call(() -> gateway.reviveNetwork(request))
+                    : gateway.forceNewCluster(request);
+            // A force that succeeded can report an error.
+            Await.until("the node to lead after " + reply.text(), SwarmTrial.RAFT, () -> Swarm.leads(engine));
+            Instant answered = Instant.now();
+            if (opens(host)) {
+                Duration took = reply instanceof ApiReply.Ok<String>
+                        ? Duration.between(answered, Instant.now())
+                        : Duration.ZERO;
+                slowest = took.compareTo(slowest) > 0 ? took : slowest;
+            } else {
+                dead++;
+                Instant noticed = Instant.now();
+                ApiReply<String> revival = host.call(() -> gateway.reviveNetwork(request));
+                assertThat(opens(host))
+                        .as("revival after force %d: %s", i + 1, revival.text())
+                        .isTrue();
+                awaitTask(engine);
+                // This test waits longer than the agent, to tell a dead network from a slow one.
+                Duration back = Duration.between(called, answered)
+                        .plus(OPENS_AFTER_ANSWER)
+                        .plus(Duration.between(noticed, Instant.now()));
+                LOG.info("{}: with the agent's wait, a task ran {} s after force {}", order, back.toSeconds(), i + 1);
             }
         }
         awaitTask(engine);

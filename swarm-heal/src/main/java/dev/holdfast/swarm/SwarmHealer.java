@@ -182,8 +182,8 @@ public final class SwarmHealer implements AutoCloseable {
                 pollAndWait();
             }
         } finally {
-            // Not in close(), which would abort a running call.
-            release();
+            // Not in close(), which would abort a running probe.
+            probes.shutdownNow();
         }
     }
 
@@ -241,7 +241,7 @@ public final class SwarmHealer implements AutoCloseable {
         SwarmSnapshot snapshot = engine.snapshot();
         if (snapshot != null) {
             HealRecorder.runSafely(() -> maintenance.maintain(new Maintenance.Round(
-                    snapshot, term != null, clock.nanos(), () -> settings.mode() == HealMode.OBSERVE)));
+                    snapshot, term != null, clock.nanos(), () -> closed || settings.mode() == HealMode.OBSERVE)));
         }
     }
 
@@ -263,14 +263,8 @@ public final class SwarmHealer implements AutoCloseable {
         }
         runQueuedCommands();
         if (running == null) {
-            release();
+            probes.shutdownNow();
         }
-    }
-
-    private void release() {
-        probes.shutdownNow();
-        dependencies.gateway().close();
-        dependencies.services().close();
     }
 
     // ---- permission to heal

@@ -243,9 +243,6 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
         };
     }
 
-    @Override
-    public void close() {}
-
     // ---- the channel between the agents
 
     /** Each report that gets through is the latest. */

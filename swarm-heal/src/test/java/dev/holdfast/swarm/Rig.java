@@ -193,9 +193,6 @@ public final class Rig implements HealListener {
                 networkAlive = true;
                 return new ApiReply.Ok<>("m1");
             }
-
-            @Override
-            public void close() {}
         };
         healer = new SwarmHealer(
                 config(mode),

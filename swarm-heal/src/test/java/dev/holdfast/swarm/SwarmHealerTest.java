@@ -1115,9 +1115,6 @@ class SwarmHealerTest {
                                 rig.forced.add(request);
                                 return new ApiReply.Ok<>("m1");
                             }
-
-                            @Override
-                            public void close() {}
                         },
                         new FakeServices(),
                         endpoint -> false,

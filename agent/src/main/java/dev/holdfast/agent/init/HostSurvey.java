@@ -6,6 +6,7 @@ import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.EngineReplies;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
@@ -80,9 +81,8 @@ public record HostSurvey(
         boolean reachable = !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
         List<SwarmNode> nodes = List.of();
         if (reachable) {
-            try (DockerSwarmGateway gateway = new DockerSwarmGateway(docker)) {
-                nodes = swarmNodes(gateway.observe());
-            }
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(docker));
+            nodes = swarmNodes(gateway.observe());
         }
         return new HostSurvey(
                 HoconLoader.kernelHostName(),

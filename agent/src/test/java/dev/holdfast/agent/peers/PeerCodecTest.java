@@ -55,7 +55,7 @@ class PeerCodecTest {
                 new PeerRequest.Release("book", 6, 8),
                 new PeerRequest.Heal(),
                 new PeerRequest.Standing("node"),
-                new PeerRequest.Word("node"),
+                new PeerRequest.Word("node", Set.of("service")),
                 new PeerRequest.Tokens("cluster", ""),
                 new PeerRequest.Inventory(),
                 new PeerRequest.CheckServices());

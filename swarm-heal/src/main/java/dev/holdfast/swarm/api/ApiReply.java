@@ -38,6 +38,11 @@ public sealed interface ApiReply<T> {
         };
     }
 
+    /** {@return the converted value on success, otherwise the same failure} */
+    default <R> ApiReply<R> map(Function<T, R> convert) {
+        return then(value -> new Ok<>(convert.apply(value)));
+    }
+
     /** {@return whether the request was not sent, or nobody was there to take it} */
     default boolean wasNotSent() {
         return this instanceof NotAsked<T>

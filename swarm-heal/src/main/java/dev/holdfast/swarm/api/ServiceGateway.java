@@ -14,7 +14,7 @@ import java.util.Set;
  * The engine's service API. Methods may block for the engine's time-outs, and throw nothing: a failure is a return
  * value.
  */
-public interface ServiceGateway extends AutoCloseable {
+public interface ServiceGateway {
 
     /** Every service; only a manager with a leader answers. */
     ApiReply<List<SwarmService>> services();
@@ -93,7 +93,4 @@ public interface ServiceGateway extends AutoCloseable {
 
     /** Why a new task of the service could lack its data; empty if there is no known risk. */
     ApiReply<String> dataRisk(String serviceId);
-
-    @Override
-    default void close() {}
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The calls that change the members of a Swarm and their roles. Implementations may block for as long as the engine
  * does, about half a minute, but never for ever. Do not trust an answer: read the state afterwards. A failure never contains a token.
  */
-public interface SwarmAdministration extends AutoCloseable {
+public interface SwarmAdministration {
 
     /** {@return whether the engine last reported {@code live-restore}, with which it leaves a Swarm but joins none} */
     boolean hasLiveRestore();
@@ -54,9 +54,6 @@ public interface SwarmAdministration extends AutoCloseable {
 
     /** Removes a node's entry. The engine refuses for a node that is not down, and for a manager. */
     ApiReply<String> removeNode(String nodeId);
-
-    @Override
-    void close();
 
     /**
      * How to join.

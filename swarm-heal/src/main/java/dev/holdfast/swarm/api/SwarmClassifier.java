@@ -83,7 +83,7 @@ public final class SwarmClassifier {
             case ApiReply.Failed<List<SwarmNode>>(ConnectionFault fault, String detail) ->
                 switch (fault) {
                     case NOT_RUNNING, PERMISSION_DENIED -> down(fault, "engine " + fault.label() + ": " + detail, now);
-                    case NO_ANSWER, NOT_UNDERSTOOD ->
+                    case NO_ANSWER, NOT_UNDERSTOOD, TOO_LARGE ->
                         of(SwarmState.ELECTING, "no certain answer from the control plane: " + detail);
                 };
             case ApiReply.NotAsked<List<SwarmNode>>() ->

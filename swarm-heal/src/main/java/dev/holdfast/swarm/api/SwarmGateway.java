@@ -5,7 +5,7 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /** The engine's Swarm API: all that healing needs. Implementations may block, but never for ever. */
-public interface SwarmGateway extends AutoCloseable {
+public interface SwarmGateway {
 
     /** Polls once. Changes nothing, throws nothing: a failure is part of the observation. */
     EngineReplies observe();
@@ -51,9 +51,6 @@ public interface SwarmGateway extends AutoCloseable {
     default boolean hasLiveRestore() {
         return false;
     }
-
-    @Override
-    void close();
 
     /**
      * The settings that a force must repeat, so that they do not change.

@@ -11,5 +11,7 @@ public enum ConnectionFault implements LabelledEnum {
     /** Connected, but no answer within the read time-out, which is longer than the engine's own. */
     NO_ANSWER,
     /** An answer that is not the engine's API: another server on that address, or a broken connection. */
-    NOT_UNDERSTOOD
+    NOT_UNDERSTOOD,
+    /** The engine has answered, with more than this agent reads. */
+    TOO_LARGE
 }

@@ -8,7 +8,7 @@ import java.util.Map;
  *
  * @param id the Swarm's service id
  * @param replicas how many tasks it should have, 0 or more; {@link #GLOBAL} or {@link #JOB}
- * @param labels of the service, not of its containers
+ * @param labels Holdfast's labels of the service, not of its containers
  * @param ports the published ports
  * @param version grows with each change of the service
  * @param changing whether an update is under way, or has stopped half-way

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.cluster;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -51,9 +52,27 @@ public record SwarmTask(
                 .toList();
     }
 
+    /** {@return the tasks of a service} There may be thousands of both, so don't search all tasks for each service. */
+    public static Function<SwarmService, List<SwarmTask>> byService(List<SwarmTask> tasks) {
+        Map<String, List<SwarmTask>> groups = tasks.stream().collect(Collectors.groupingBy(SwarmTask::serviceId));
+        return service -> groups.getOrDefault(service.id(), List.of());
+    }
+
+    /** {@return the tasks that share a slot with one of these, itself included} */
+    public static Function<SwarmTask, List<SwarmTask>> bySlot(List<SwarmTask> tasks) {
+        Function<SwarmTask, String> slot = task -> task.serviceId() + " " + task.slotKey();
+        Map<String, List<SwarmTask>> groups = tasks.stream().collect(Collectors.groupingBy(slot));
+        return task -> groups.getOrDefault(slot.apply(task), List.of());
+    }
+
     /** {@return a copy in another state} */
     public SwarmTask with(String newState, String newMessage) {
         return new SwarmTask(id, serviceId, nodeId, slot, desired, newState, newMessage, at, addresses);
+    }
+
+    /** {@return a copy with another time} */
+    public SwarmTask withTime(Instant time) {
+        return new SwarmTask(id, serviceId, nodeId, slot, desired, state, message, time, addresses);
     }
 
     /** {@return a key shared by a task and its replacement} */

@@ -1,10 +1,13 @@
 package dev.holdfast.swarm.docker;
 
 import static dev.holdfast.swarm.docker.DockerApi.filter;
-import static dev.holdfast.swarm.docker.DockerApi.items;
-import static dev.holdfast.swarm.docker.DockerApi.text;
+import static dev.holdfast.swarm.docker.EngineJson.instant;
+import static dev.holdfast.swarm.docker.EngineJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.github.dockerjava.api.model.Swarm;
+import com.github.dockerjava.api.model.SwarmDispatcherConfig;
+import com.github.dockerjava.api.model.SwarmSpec;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.EngineReplies;
 import dev.holdfast.swarm.api.SwarmClassifier;
@@ -15,17 +18,20 @@ import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.docker.EngineJson.EngineService;
+import dev.holdfast.swarm.docker.EngineJson.EngineTask;
 import dev.holdfast.swarm.host.ProcNet;
 import dev.holdfast.swarm.once.OnceEngine;
 import dev.holdfast.swarm.peer.TaskAssignments;
-import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -38,7 +44,6 @@ public final class DockerOnceEngine implements OnceEngine {
     /** Shorter than an election: the next request may find the new leader. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    private static final List<String> WANTED = List.of("ready", "running");
     private static final Set<String> UNWANTED = Set.of("shutdown", "remove");
 
     /** In all other states a container may still run: one that breaks a placement rule is "rejected" at once. */
@@ -47,58 +52,46 @@ public final class DockerOnceEngine implements OnceEngine {
     /** How long Swarm waits for a task to stop before it starts the replacement anyway, in milliseconds. */
     private static final long OLD_TASK_TIMEOUT_MILLIS = 60_000;
 
-    private static final long DEFAULT_RESTART_DELAY_NANOS = 5_000_000_000L;
     private static final int NO_SUCH_NODE = 404;
     private static final long DEFAULT_HEARTBEAT_NANOS = 5_000_000_000L;
 
     private final DockerApi api;
-    /** Has its own connections, because requests to a silent leader may block all the others. */
-    private final DockerApi containerApi;
-
     private final Supplier<String> ownNodeId;
     private final StaleLeaderDetector heartbeats;
 
-    /** Connects at the first call; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
-    public DockerOnceEngine(URI dockerHost, Supplier<String> ownNodeId, StaleLeaderDetector heartbeats) {
+    public DockerOnceEngine(EngineClient client, Supplier<String> ownNodeId, StaleLeaderDetector heartbeats) {
         this.ownNodeId = ownNodeId;
         this.heartbeats = heartbeats;
-        this.api = new DockerApi(dockerHost, TIMEOUT);
-        this.containerApi = new DockerApi(dockerHost, TIMEOUT);
+        this.api = new DockerApi(client, TIMEOUT);
     }
 
     @Override
     public @Nullable List<TaskContainer> tasks() {
-        return value(containerApi.containers());
+        return value(api.containers());
     }
 
     @Override
-    public @Nullable TaskAssignments ask(String nodeId) {
-        Map<String, String> services = value(api.get(
-                "/services" + filter("label", LABEL),
-                list -> items(list, service -> service).stream()
-                        .filter(service -> SwarmService.isOn(text(service.at("/Spec/Labels"), LABEL)))
-                        .collect(Collectors.toMap(
-                                service -> text(service, "ID"), service -> text(service.path("Spec"), "Name")))));
-        Long heartbeat = services == null
-                ? null
-                : value(api.get(
-                        "/swarm",
-                        swarm -> swarm.path("Spec")
-                                .path("Dispatcher")
-                                .path("HeartbeatPeriod")
-                                .asLong(DEFAULT_HEARTBEAT_NANOS)));
-        if (services == null || heartbeat == null) {
+    public @Nullable TaskAssignments ask(String nodeId, Set<String> serviceIds) {
+        List<SwarmService> labelled = services("label", List.of(LABEL));
+        Swarm swarm = labelled == null ? null : value(api.get("/swarm", Swarm.class));
+        if (labelled == null || swarm == null) {
             return null;
         }
+        Map<String, String> services = labelled.stream()
+                .filter(SwarmService::once)
+                .collect(Collectors.toMap(SwarmService::id, SwarmService::name));
+        long heartbeat = Optional.ofNullable(swarm.getSpec())
+                .map(SwarmSpec::getDispatcher)
+                .map(SwarmDispatcherConfig::getHeartbeatPeriod)
+                .orElse(DEFAULT_HEARTBEAT_NANOS);
         long period = Duration.ofNanos(heartbeat).toMillis();
-        ApiReply<Node> node = api.get(
-                "/nodes/" + nodeId, found -> new Node(text(found.path("Status"), "State"), time(found, "UpdatedAt")));
-
+        ApiReply<Node> node = api.get("/nodes/" + nodeId, com.github.dockerjava.api.model.SwarmNode.class)
+                .map(found -> new Node(DockerSwarmGateway.node(found).state(), instant(found.getUpdatedAt())));
         if (node instanceof ApiReply.Refused<Node>(int status, String _) && status == NO_SUCH_NODE) {
             return new TaskAssignments("", List.of(), List.of(), Map.of(), services, period);
         }
         Node nodeInfo = value(node);
-        List<Task> tasks = tasksOn(nodeId, services.keySet());
+        List<Task> tasks = tasksOn(nodeId, services.keySet(), serviceIds);
         if (nodeInfo == null || tasks == null || !isLeaderTrusted()) {
             return null;
         }
@@ -140,7 +133,7 @@ public final class DockerOnceEngine implements OnceEngine {
 
     /** A leader that the others have replaced may still answer from memory. */
     private boolean isLeaderTrusted() {
-        List<SwarmNode> nodes = value(api.get("/nodes", DockerSwarmGateway::nodes));
+        List<SwarmNode> nodes = value(DockerSwarmGateway.nodes(api, filter("role", "manager")));
         return nodes != null && !heartbeats.isStuck(ownNodeId.get(), nodes);
     }
 
@@ -162,50 +155,46 @@ public final class DockerOnceEngine implements OnceEngine {
         }
     }
 
-    private static Instant time(JsonNode object, String name) {
-        String text = text(object, name);
-        return text.isEmpty() ? Instant.EPOCH : Instant.parse(text);
+    /** Only the tasks that matter are listed, so that the time for an answer does not grow with the Swarm. */
+    private @Nullable List<Task> tasksOn(String nodeId, Set<String> labelled, Set<String> others) {
+        // The engine refuses a filter that names a removed service.
+        List<SwarmService> existing = labelled.containsAll(others) ? List.of() : services("id", List.copyOf(others));
+        if (existing == null) {
+            return null;
+        }
+        List<String> ids = Stream.concat(
+                        labelled.stream(),
+                        existing.stream().map(SwarmService::id).filter(others::contains))
+                .distinct()
+                .sorted()
+                .toList();
+        return ids.isEmpty() ? List.of() : value(tasks(Map.of("node", List.of(nodeId), "service", ids)));
     }
 
-    /** If the node's history is too long to read, it lists ended tasks only for the once services. */
-    private @Nullable List<Task> tasksOn(String nodeId, Set<String> services) {
-        List<String> node = List.of(nodeId);
-        ApiReply<List<Task>> all = tasks(Map.of("node", node));
-        if (!DockerApi.isTooLong(all)) {
-            return value(all);
-        }
-        List<Task> wanted = value(tasks(Map.of("node", node, "desired-state", WANTED)));
-        List<Task> once =
-                services.isEmpty() ? List.of() : value(tasks(Map.of("node", node, "service", List.copyOf(services))));
-        return wanted == null || once == null
-                ? null
-                : Stream.concat(wanted.stream().filter(task -> !services.contains(task.service())), once.stream())
-                        .toList();
+    private @Nullable List<SwarmService> services(String name, List<String> values) {
+        return value(api.list(
+                "/services" + filter(Map.of(name, values)), EngineService.class, DockerServiceGateway::service));
     }
 
     private ApiReply<List<Task>> tasks(Map<String, List<String>> filters) {
-        return api.get(
+        return api.list(
                 "/tasks" + filter(filters),
-                list -> items(
-                        list,
-                        task -> new Task(
-                                text(task, "ID"),
-                                text(task, "ServiceID"),
-                                task.path("Slot").asInt(0),
-                                text(task, "DesiredState"),
-                                text(task.path("Status"), "State"),
-                                time(task, "CreatedAt"),
-                                task.path("Spec")
-                                                .path("RestartPolicy")
-                                                .path("Delay")
-                                                .asLong(DEFAULT_RESTART_DELAY_NANOS)
-                                        / 1_000_000)));
+                EngineTask.class,
+                task -> new Task(
+                        text(task.getId()),
+                        text(task.getServiceId()),
+                        task.slot(),
+                        task.desired(),
+                        task.state(),
+                        // As exact as the node's time that it is compared with.
+                        instant(task.getCreatedAt()).truncatedTo(ChronoUnit.MILLIS),
+                        task.restartDelay().toMillis()));
     }
 
     @Override
     public List<Endpoint> managers() {
-        EngineReplies replies =
-                new EngineReplies(api.get("/info", DockerSwarmGateway::info), new ApiReply.NotAsked<>());
+        EngineReplies replies = new EngineReplies(
+                api.get("/info", JsonNode.class).then(DockerSwarmGateway::info), new ApiReply.NotAsked<>());
         SwarmSnapshot seen = SwarmClassifier.classify(replies, 0);
         return seen.state() == SwarmState.WORKER
                 ? seen.managers().stream()
@@ -232,11 +221,5 @@ public final class DockerOnceEngine implements OnceEngine {
 
     private static <T> @Nullable T value(ApiReply<T> reply) {
         return reply instanceof ApiReply.Ok<T>(T value) ? value : null;
-    }
-
-    @Override
-    public void close() {
-        api.close();
-        containerApi.close();
     }
 }

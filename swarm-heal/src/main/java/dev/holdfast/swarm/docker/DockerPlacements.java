@@ -1,17 +1,27 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.DockerApi.items;
-import static dev.holdfast.swarm.docker.DockerApi.text;
+import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
+import static dev.holdfast.swarm.docker.EngineJson.orZero;
+import static dev.holdfast.swarm.docker.EngineJson.text;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.github.dockerjava.api.model.ResourceRequirements;
+import com.github.dockerjava.api.model.ResourceSpecs;
+import com.github.dockerjava.api.model.SwarmNode;
+import com.github.dockerjava.api.model.SwarmNodeDescription;
+import com.github.dockerjava.api.model.SwarmNodeEngineDescription;
+import com.github.dockerjava.api.model.SwarmNodePlatform;
+import com.github.dockerjava.api.model.SwarmNodeResources;
+import com.github.dockerjava.api.model.SwarmNodeSpec;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.Placements;
-import java.net.URI;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Reads {@link Placements} from the engine's HTTP API. */
@@ -22,81 +32,70 @@ public final class DockerPlacements {
     private DockerPlacements() {}
 
     /** Blocks for some seconds at most. Only a manager with a leader answers. */
-    public static ApiReply<Placements> read(URI dockerHost) {
-        try (DockerApi api = new DockerApi(dockerHost, TIMEOUT)) {
-            return read(api);
-        }
+    public static ApiReply<Placements> read(EngineClient client) {
+        return read(new DockerApi(client, TIMEOUT));
     }
 
     static ApiReply<Placements> read(DockerApi api) {
-        return api.get("/tasks" + DockerApi.filter("desired-state", "running"), DockerPlacements::nodesByService)
-                .then(tasks -> read(api, tasks));
+        return DockerServiceGateway.tasks(api, DockerApi.filter("desired-state", "running"))
+                .map(tasks -> tasks.stream()
+                        .filter(task -> task.state().equals("running"))
+                        .collect(Collectors.groupingBy(
+                                SwarmTask::serviceId, Collectors.mapping(SwarmTask::nodeId, Collectors.toList()))))
+                .then(nodesByService -> read(api, nodesByService));
     }
 
     static ApiReply<Placements> read(DockerApi api, Map<String, List<String>> nodesByService) {
-        return api.get("/services", list -> services(list, nodesByService))
-                .then(services ->
-                        api.get("/nodes", list -> new Placements(items(list, DockerPlacements::node), services)));
+        return api.list("/services", EngineService.class, service -> service(service, nodesByService))
+                .map(all -> all.stream()
+                        .filter(service -> service.spec().wantsTasks())
+                        .sorted(Comparator.comparing(service -> service.spec().name()))
+                        .toList())
+                .then(services -> api.list("/nodes", SwarmNode.class, DockerPlacements::node)
+                        .map(nodes -> new Placements(nodes, services)));
     }
 
-    private static Map<String, List<String>> nodesByService(JsonNode tasks) {
-        return tasks.valueStream()
-                .filter(task -> task.at("/Status/State").asText().equals("running"))
-                .collect(Collectors.groupingBy(
-                        task -> text(task, "ServiceID"),
-                        Collectors.mapping(task -> text(task, "NodeID"), Collectors.toList())));
-    }
-
-    private static List<Placements.Service> services(JsonNode list, Map<String, List<String>> tasks) {
-        return items(list, service -> service(service, tasks.getOrDefault(text(service, "ID"), List.of()))).stream()
-                .filter(service -> service.spec().wantsTasks())
-                .sorted(Comparator.comparing(service -> service.spec().name()))
+    private static Placements.Service service(EngineService service, Map<String, List<String>> nodesByService) {
+        List<String> architectures = orEmpty(service.placement().getPlatforms()).stream()
+                .map(platform -> text(platform.getArchitecture()))
                 .toList();
-    }
-
-    private static Placements.Service service(JsonNode service, List<String> nodeIds) {
-        JsonNode task = service.at("/Spec/TaskTemplate");
-        List<String> architectures = task.at("/Placement/Platforms")
-                .valueStream()
-                .map(platform -> text(platform, "Architecture"))
-                .toList();
+        ResourceSpecs reserved = Optional.ofNullable(service.template().getResources())
+                .map(ResourceRequirements::getReservations)
+                .orElseGet(ResourceSpecs::new);
         return new Placements.Service(
                 DockerServiceGateway.service(service),
-                task.at("/Placement/Constraints")
-                        .valueStream()
-                        .map(JsonNode::asText)
-                        .toList(),
+                orEmpty(service.placement().getConstraints()),
                 architectures.contains("") ? List.of() : architectures,
-                resources(task.at("/Resources/Reservations")),
-                nodeIds);
+                new Placements.Resources(orZero(reserved.getNanoCPUs()), orZero(reserved.getMemoryBytes())),
+                nodesByService.getOrDefault(text(service.getId()), List.of()));
     }
 
-    private static Placements.Node node(JsonNode node) {
-        Map<String, String> attributes = new HashMap<>();
-        Map.of(
-                        "node.id", "/ID",
-                        "node.hostname", "/Description/Hostname",
-                        "node.role", "/Spec/Role",
-                        "node.ip", "/Status/Addr",
-                        "node.platform.os", "/Description/Platform/OS",
-                        "node.platform.arch", "/Description/Platform/Architecture")
-                .forEach((name, path) -> attributes.put(name, node.at(path).asText()));
-        node.at("/Spec/Labels").forEachEntry((name, value) -> attributes.put("node.labels." + name, value.asText()));
-        node.at("/Description/Engine/Labels")
-                .forEachEntry((name, value) -> attributes.put("engine.labels." + name, value.asText()));
+    private static Placements.Node node(SwarmNode listed) {
+        var node = DockerSwarmGateway.node(listed);
+        Optional<SwarmNodeDescription> host = Optional.ofNullable(listed.getDescription());
+        SwarmNodePlatform platform = host.map(SwarmNodeDescription::getPlatform).orElseGet(SwarmNodePlatform::new);
+        SwarmNodeResources has = host.map(SwarmNodeDescription::getResources).orElseGet(SwarmNodeResources::new);
+        Map<String, String> attributes = new HashMap<>(Map.of(
+                "node.id", node.id(),
+                "node.hostname", node.hostname(),
+                "node.role", node.role(),
+                "node.ip", node.address(),
+                "node.platform.os", text(platform.getOs()),
+                "node.platform.arch", text(platform.getArchitecture())));
+        Optional.ofNullable(listed.getSpec())
+                .map(SwarmNodeSpec::getLabels)
+                .orElse(Map.of())
+                .forEach((name, value) -> attributes.put("node.labels." + name, value));
+        host.map(SwarmNodeDescription::getEngine)
+                .map(SwarmNodeEngineDescription::getLabels)
+                .orElse(Map.of())
+                .forEach((name, value) -> attributes.put("engine.labels." + name, value));
         return new Placements.Node(
-                text(node, "ID"),
-                node.at("/Description/Hostname").asText(),
-                node.at("/Status/Addr").asText(),
-                node.at("/Status/State").asText().equals("ready")
-                        && node.at("/Spec/Availability").asText().equals("active"),
+                node.id(),
+                node.hostname(),
+                node.address(),
+                node.isReady() && node.availability().equals("active"),
                 attributes,
-                resources(node.at("/Description/Resources")));
-    }
-
-    private static Placements.Resources resources(JsonNode resources) {
-        return new Placements.Resources(
-                resources.path("NanoCPUs").asLong(),
-                resources.path("MemoryBytes").asLong());
+                new Placements.Resources(orZero(has.getNanoCPUs()), orZero(has.getMemoryBytes())));
     }
 }

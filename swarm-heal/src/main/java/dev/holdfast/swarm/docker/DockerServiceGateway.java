@@ -1,31 +1,44 @@
 package dev.holdfast.swarm.docker;
 
 import static dev.holdfast.swarm.docker.DockerApi.filter;
-import static dev.holdfast.swarm.docker.DockerApi.items;
-import static dev.holdfast.swarm.docker.DockerApi.text;
+import static dev.holdfast.swarm.docker.EngineJson.instant;
+import static dev.holdfast.swarm.docker.EngineJson.name;
+import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
+import static dev.holdfast.swarm.docker.EngineJson.orZero;
+import static dev.holdfast.swarm.docker.EngineJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.github.dockerjava.api.model.PortConfig;
+import com.github.dockerjava.api.model.ServiceModeConfig;
+import com.github.dockerjava.api.model.ServiceRestartCondition;
+import com.github.dockerjava.api.model.ServiceUpdateState;
+import com.github.dockerjava.api.model.ServiceUpdateStatus;
+import com.github.dockerjava.api.model.TaskState;
+import com.github.dockerjava.api.model.TaskStatus;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.LoadBalancer;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.StandaloneContainer;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
-import java.net.URI;
+import dev.holdfast.swarm.docker.EngineJson.EngineService;
+import dev.holdfast.swarm.docker.EngineJson.EngineTask;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -54,24 +67,23 @@ public final class DockerServiceGateway implements ServiceGateway {
     /** The file that the engine reads at its next start; null if unknown. */
     private final @Nullable Path settingsFile;
 
-    /** Connects at the first call; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
-    public DockerServiceGateway(URI dockerHost) {
-        this(dockerHost, _ -> false);
+    public DockerServiceGateway(EngineClient client) {
+        this(client, _ -> false);
     }
 
     /** @param frozen whether a container, by its id, is frozen; it then does not count as running */
-    public DockerServiceGateway(URI dockerHost, Predicate<String> frozen) {
+    public DockerServiceGateway(EngineClient client, Predicate<String> frozen) {
         this.frozen = frozen;
-        this.settingsFile = dockerHost.toString().matches("unix://(/var)?/run/docker\\.sock")
+        this.settingsFile = client.dockerHost().toString().matches("unix://(/var)?/run/docker\\.sock")
                 ? Path.of("/etc/docker/daemon.json")
                 : null;
-        this.api = new DockerApi(dockerHost, DockerApi.READ_TIMEOUT);
-        this.execApi = new DockerApi(dockerHost, EXEC_TIMEOUT);
+        this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
+        this.execApi = new DockerApi(client, EXEC_TIMEOUT);
     }
 
     @Override
     public ApiReply<List<SwarmService>> services() {
-        return api.get("/services", list -> items(list, DockerServiceGateway::service));
+        return api.list("/services", EngineService.class, DockerServiceGateway::service);
     }
 
     @Override
@@ -81,10 +93,12 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<List<SwarmTask>> tasks() {
-        ApiReply<List<SwarmTask>> tasks = tasks(historyIsLong ? ONLY_WANTED_TASKS : "");
-        if (!historyIsLong && DockerApi.isTooLong(tasks)) {
+        ApiReply<List<SwarmTask>> tasks = tasks(api, historyIsLong ? ONLY_WANTED_TASKS : "");
+        if (!historyIsLong
+                && tasks instanceof ApiReply.Failed<?> failed
+                && failed.fault() == ConnectionFault.TOO_LARGE) {
             historyIsLong = true;
-            return tasks(ONLY_WANTED_TASKS);
+            return tasks(api, ONLY_WANTED_TASKS);
         }
         return tasks;
     }
@@ -94,58 +108,52 @@ public final class DockerServiceGateway implements ServiceGateway {
         return !historyIsLong;
     }
 
-    private ApiReply<List<SwarmTask>> tasks(String filter) {
-        return api.get("/tasks" + filter, DockerServiceGateway::inOrder);
+    static ApiReply<List<SwarmTask>> tasks(DockerApi api, String filter) {
+        return api.list("/tasks" + filter, EngineTask.class, DockerServiceGateway::task)
+                .map(DockerServiceGateway::inOrder);
+    }
+
+    record ListedTask(Instant created, SwarmTask task) {}
+
+    /** Thousands of tasks share a few ids and errors, so those are interned. */
+    static ListedTask task(EngineTask task) {
+        // People run a task periodically by giving it a long restart delay.
+        boolean waits = task.restartDelay().toMinutes() > 0 && task.getDesiredState() == TaskState.READY;
+        return new ListedTask(
+                instant(task.getCreatedAt()),
+                new SwarmTask(
+                        text(task.getId()),
+                        text(task.getServiceId()).intern(),
+                        text(task.getNodeId()).intern(),
+                        task.slot(),
+                        task.desired(),
+                        waits ? "waiting" : task.state(),
+                        text(task.status().map(TaskStatus::getErr)).intern(),
+                        instant(text(task.status().map(TaskStatus::getTimestamp))),
+                        addresses(task.attachments)));
     }
 
     /**
      * A node that restarts reports its ended tasks again, with new times and in any order. So each task gets a time before
      * that of the task that replaced it.
      */
-    static List<SwarmTask> inOrder(JsonNode list) {
-        List<JsonNode> newestFirst = new ArrayList<>(items(list, task -> task));
-        newestFirst.sort(Comparator.comparing((JsonNode task) -> instant(text(task, "CreatedAt")))
-                .reversed());
+    static List<SwarmTask> inOrder(List<ListedTask> list) {
+        List<ListedTask> newestFirst = new ArrayList<>(list);
+        newestFirst.sort(Comparator.comparing(ListedTask::created).reversed());
         Map<String, Instant> replacedAt = new HashMap<>();
         List<SwarmTask> tasks = new ArrayList<>();
-        for (JsonNode task : newestFirst) {
-            int slot = task.path("Slot").asInt(0);
-            String slotKey = text(task, "ServiceID") + " " + (slot == 0 ? text(task, "NodeID") : slot);
-            Instant at = earlier(
-                    instant(text(task.path("Status"), "Timestamp")), replacedAt.getOrDefault(slotKey, Instant.MAX));
-            replacedAt.put(
-                    slotKey, earlier(at, instant(text(task, "CreatedAt"))).minusNanos(1));
-            tasks.add(new SwarmTask(
-                    text(task, "ID"),
-                    text(task, "ServiceID"),
-                    text(task, "NodeID"),
-                    slot,
-                    text(task, "DesiredState"),
-                    state(task),
-                    text(task.path("Status"), "Err"),
-                    at,
-                    addresses(task.path("NetworksAttachments"))));
+        for (ListedTask listed : newestFirst) {
+            SwarmTask task = listed.task();
+            String slot = task.serviceId() + " " + task.slotKey();
+            Instant at = earlier(task.at(), replacedAt.getOrDefault(slot, Instant.MAX));
+            replacedAt.put(slot, earlier(at, listed.created()).minusNanos(1));
+            tasks.add(task.withTime(at));
         }
         return List.copyOf(tasks);
     }
 
     private static Instant earlier(Instant one, Instant other) {
         return one.isBefore(other) ? one : other;
-    }
-
-    /** People run a task periodically by giving it a long restart delay. */
-    private static String state(JsonNode task) {
-        boolean periodic =
-                Duration.ofNanos(task.at("/Spec/RestartPolicy/Delay").asLong()).toMinutes() > 0;
-        return periodic && text(task, "DesiredState").equals("ready") ? "waiting" : text(task.path("Status"), "State");
-    }
-
-    static Instant instant(String text) {
-        try {
-            return Instant.parse(text);
-        } catch (DateTimeParseException e) {
-            return Instant.EPOCH;
-        }
     }
 
     private static Map<String, String> addresses(JsonNode attachments) {
@@ -157,7 +165,7 @@ public final class DockerServiceGateway implements ServiceGateway {
             if (overlay
                     && !address.isEmpty()
                     && !network.path("Spec").path("Ingress").asBoolean()) {
-                addresses.put(text(network, "ID"), address);
+                addresses.put(text(network, "ID").intern(), address);
             }
         }
         return addresses;
@@ -165,20 +173,21 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> runInside(String containerId, String script, List<String> arguments) {
-        if (!(api.get("/containers/" + containerId + "/stats?stream=false&one-shot=true", DockerServiceGateway::hasRoom)
+        if (!(api.get("/containers/" + containerId + "/stats?stream=false&one-shot=true", JsonNode.class)
+                                .map(DockerServiceGateway::hasRoom)
                         instanceof ApiReply.Ok<Boolean>(Boolean room))
                 || !room) {
             return new ApiReply.NotAsked<>();
         }
         ObjectNode body =
-                DockerApi.JSON.createObjectNode().put("AttachStdout", true).put("Tty", true);
+                EngineJson.JSON.createObjectNode().put("AttachStdout", true).put("Tty", true);
         ArrayNode command = body.putArray("Cmd").add("sh").add("-c").add(script).add("sh");
         arguments.forEach(command::add);
-        return execApi.post("/containers/" + containerId + "/exec", body, created -> text(created, "Id"))
+        return execApi.post("/containers/" + containerId + "/exec", body).map(created -> text(created, "Id"))
                         instanceof ApiReply.Ok<String>(String id)
                 ? execApi.postForText(
                         "/exec/" + id + "/start",
-                        DockerApi.JSON.createObjectNode().put("Tty", true))
+                        EngineJson.JSON.createObjectNode().put("Tty", true))
                 : new ApiReply.NotAsked<>();
     }
 
@@ -237,11 +246,11 @@ public final class DockerServiceGateway implements ServiceGateway {
         return StandaloneContainers.inspect(
                 api,
                 container -> new StandaloneContainer(
-                        text(container, "Id"),
+                        text(container.getId()),
                         StandaloneContainers.name(container),
-                        !text(container.path("State"), "Status").equals("exited"),
+                        !"exited".equals(StandaloneContainers.state(container).getStatus()),
                         RestartRisk.isMeantToRun(container),
-                        instant(text(container.path("State"), "StartedAt"))));
+                        instant(StandaloneContainers.state(container).getStartedAt())));
     }
 
     @Override
@@ -277,52 +286,40 @@ public final class DockerServiceGateway implements ServiceGateway {
                         .toList()));
     }
 
-    @Override
-    public void close() {
-        api.close();
-        execApi.close();
-    }
-
-    static SwarmService service(JsonNode service) {
-        JsonNode spec = service.path("Spec");
-        Map<String, String> labels = new HashMap<>();
-        spec.path("Labels")
-                .properties()
-                .forEach(label -> labels.put(label.getKey(), label.getValue().asText("")));
+    static SwarmService service(EngineService service) {
+        Map<String, String> labels = new HashMap<>(orEmpty(service.spec().getLabels()));
+        labels.keySet().removeIf(name -> !name.startsWith("holdfast."));
         // The label also counts where only the containers have it.
-        if (SwarmService.isOn(text(spec.at("/TaskTemplate/ContainerSpec/Labels"), "holdfast.once"))) {
+        if (SwarmService.isOn(text(orEmpty(service.container().getLabels()).get("holdfast.once")))) {
             labels.put("holdfast.once", "true");
         }
-        List<SwarmService.PublishedPort> ports = new ArrayList<>();
-        for (JsonNode port : service.path("Endpoint").path("Ports")) {
-            int published = port.path("PublishedPort").asInt(0);
-            if (published > 0) {
-                ports.add(new SwarmService.PublishedPort(
-                        text(port, "Protocol"),
-                        published,
-                        !text(port, "PublishMode").equals("host")));
-            }
-        }
-        String update = text(service.path("UpdateStatus"), "State");
+        List<SwarmService.PublishedPort> ports = orEmpty(service.endpoint().getPorts()).stream()
+                .filter(port -> port.getPublishedPort() > 0)
+                .map(port -> new SwarmService.PublishedPort(
+                        name(Optional.ofNullable(port.getProtocol())),
+                        port.getPublishedPort(),
+                        port.getPublishMode() != PortConfig.PublishMode.host))
+                .toList();
+        Optional<ServiceUpdateState> update =
+                Optional.ofNullable(service.getUpdateStatus()).map(ServiceUpdateStatus::getState);
         return new SwarmService(
-                text(service, "ID"),
-                text(spec, "Name"),
-                replicas(spec.path("Mode")),
+                text(service.getId()),
+                text(service.spec().getName()),
+                replicas(service),
                 labels,
                 ports,
-                service.path("Version").path("Index").asLong(),
-                !update.isEmpty() && !update.endsWith("completed"),
-                RestartRisk.hasLocalData(spec),
-                text(spec.at("/TaskTemplate/RestartPolicy"), "Condition").equals("none"));
+                service.getVersion() == null ? 0 : orZero(service.getVersion().getIndex()),
+                update.isPresent() && !name(update).endsWith("completed"),
+                RestartRisk.hasLocalData(service),
+                service.restart().getCondition() == ServiceRestartCondition.NONE);
     }
 
-    static int replicas(JsonNode mode) {
-        if (mode.has("Global")) {
-            return SwarmService.GLOBAL;
+    /** The model knows no jobs. A mode of a newer engine counts as one too, so its tasks are left alone. */
+    static int replicas(EngineService service) {
+        ServiceModeConfig mode = Objects.requireNonNullElseGet(service.spec().getMode(), ServiceModeConfig::new);
+        if (mode.getReplicated() != null) {
+            return Math.clamp(mode.getReplicated().getReplicas(), 0, Integer.MAX_VALUE);
         }
-        if (mode.has("ReplicatedJob") || mode.has("GlobalJob")) {
-            return SwarmService.JOB;
-        }
-        return mode.path("Replicated").path("Replicas").asInt(0);
+        return mode.getGlobal() != null ? SwarmService.GLOBAL : SwarmService.JOB;
     }
 }

@@ -1,18 +1,24 @@
 package dev.holdfast.swarm.docker;
 
 import static dev.holdfast.swarm.docker.DockerApi.filter;
-import static dev.holdfast.swarm.docker.DockerApi.text;
+import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
+import static dev.holdfast.swarm.docker.EngineJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.Swarm;
+import com.github.dockerjava.api.model.SwarmJoinTokens;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.api.SwarmAdministration.Attachment;
+import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.docker.EngineJson.Verbatim;
 import dev.holdfast.swarm.host.StateFolder;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -32,9 +38,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     private final DockerSwarmGateway engine;
     private final StateFolder folder;
 
-    /** Connects at the first call; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
-    public DockerSwarmAdministration(URI dockerHost, DockerSwarmGateway engine, StateFolder folder) {
-        this.api = new DockerApi(dockerHost, TIMEOUT);
+    public DockerSwarmAdministration(EngineClient client, DockerSwarmGateway engine, StateFolder folder) {
+        this.api = new DockerApi(client, TIMEOUT);
         this.engine = engine;
         this.folder = folder;
     }
@@ -51,26 +56,20 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                         new ApiReply.Ok<>(all.stream().flatMap(List::stream).toList()));
     }
 
-    private static List<Attachment> attachments(JsonNode container) {
-        return container
-                .at("/NetworkSettings/Networks")
-                .propertyStream()
-                .filter(network -> container.at("/State/Running").asBoolean()
-                        && StandaloneContainers.isSwarmId(text(network.getValue(), "NetworkID")))
+    private static List<Attachment> attachments(InspectContainerResponse container) {
+        return StandaloneContainers.swarmNetworks(container)
+                .filter(_ -> Boolean.TRUE.equals(
+                        StandaloneContainers.state(container).getRunning()))
                 .map(network -> new Attachment(
                         StandaloneContainers.name(container),
                         network.getKey(),
-                        network.getValue()
-                                .path("Aliases")
-                                .valueStream()
-                                .map(JsonNode::asText)
-                                .toList()))
+                        orEmpty(network.getValue().getAliases())))
                 .toList();
     }
 
     @Override
     public ApiReply<String> attach(Attachment attachment) {
-        ObjectNode body = DockerApi.JSON.createObjectNode().put("Container", attachment.container());
+        ObjectNode body = EngineJson.JSON.createObjectNode().put("Container", attachment.container());
         attachment.aliases().forEach(body.withArray("/EndpointConfig/Aliases")::add);
         return api.command("POST", "/networks/" + attachment.network() + "/connect", body);
     }
@@ -96,12 +95,14 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<JoinTokens> tokens() {
-        return api.get("/swarm", swarm -> {
-            JsonNode tokens = swarm.path("JoinTokens");
-            if (text(tokens, "Worker").isBlank() || text(tokens, "Manager").isBlank()) {
-                throw new IllegalArgumentException("the answer to GET /swarm has no join tokens");
-            }
-            return new JoinTokens(new Secret(text(tokens, "Worker")), new Secret(text(tokens, "Manager")));
+        return api.get("/swarm", Swarm.class).then(swarm -> {
+            SwarmJoinTokens tokens = Objects.requireNonNullElseGet(swarm.getJoinTokens(), SwarmJoinTokens::new);
+            String worker = text(tokens.getWorker());
+            String manager = text(tokens.getManager());
+            return worker.isBlank() || manager.isBlank()
+                    ? new ApiReply.Failed<>(
+                            ConnectionFault.NOT_UNDERSTOOD, "the answer to GET /swarm has no join tokens")
+                    : new ApiReply.Ok<>(new JoinTokens(new Secret(worker), new Secret(manager)));
         });
     }
 
@@ -111,11 +112,10 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         for (String kind : List.of("service", "secret", "config", "network", "node")) {
             String path = "/" + kind + "s" + (kind.equals("network") ? filter("scope", "swarm") : "");
             // Stops at the first failure.
-            all = all.then(before -> api.get(
-                    path,
-                    list -> Stream.concat(before.stream(), items(kind, list)).toList()));
+            all = all.then(before -> api.list(path, Verbatim.class, item -> item(kind, item))
+                    .map(list -> Stream.concat(before.stream(), sorted(list)).toList()));
         }
-        return all.then(items -> api.get("/swarm", swarm -> {
+        return all.then(items -> api.get("/swarm", JsonNode.class).map(swarm -> {
             String settings = fingerprint(swarm.path("Spec").toString() + swarm.path("JoinTokens"));
             var own = new SwarmObjects.Item("swarm", text(swarm, "ID"), "settings or join tokens", settings);
             return new SwarmObjects(
@@ -123,18 +123,19 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         }));
     }
 
-    private static Stream<SwarmObjects.Item> items(String kind, JsonNode list) {
-        return DockerApi.items(list, item -> item(kind, item)).stream()
+    private static Stream<SwarmObjects.Item> sorted(List<Optional<SwarmObjects.Item>> items) {
+        return items.stream()
                 .flatMap(Optional::stream)
                 .sorted(Comparator.comparing(SwarmObjects.Item::name).thenComparing(SwarmObjects.Item::id));
     }
 
     /** {@return the object without what engines and agents change by themselves; empty if nothing remains} */
-    private static Optional<SwarmObjects.Item> item(String kind, JsonNode item) {
-        if (!(item.path("Spec") instanceof ObjectNode spec)) {
+    private static Optional<SwarmObjects.Item> item(String kind, Verbatim item) {
+        ObjectNode spec = item.spec();
+        if (spec == null) {
             // A network has no spec: it can't be changed, only recreated under another id.
-            return Optional.of(new SwarmObjects.Item(kind, text(item, "Id"), text(item, "Name"), ""))
-                    .filter(_ -> !item.path("Ingress").asBoolean(false));
+            return Optional.of(new SwarmObjects.Item(kind, text(item.id()), text(item.name()), ""))
+                    .filter(_ -> !item.ingress());
         }
         if (spec.path("TaskTemplate") instanceof ObjectNode template) {
             template.remove("ForceUpdate");
@@ -144,8 +145,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         if (node && spec.path("Labels").isEmpty() && text(spec, "Availability").equals("active")) {
             return Optional.empty();
         }
-        String name = node ? text(item.path("Description"), "Hostname") : text(spec, "Name");
-        return Optional.of(new SwarmObjects.Item(kind, text(item, "ID"), name, fingerprint(spec.toString())));
+        String name = item.host() != null ? text(item.host().name()) : text(spec, "Name");
+        return Optional.of(new SwarmObjects.Item(kind, text(item.id()), name, fingerprint(spec.toString())));
     }
 
     private static String fingerprint(String text) {
@@ -159,7 +160,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> inherit(String from, String to) {
-        return api.get("/nodes/" + from, node -> node.path("Spec"))
+        return api.get("/nodes/" + from, Verbatim.class)
+                .map(node -> Objects.requireNonNullElseGet(node.spec(), EngineJson.JSON::createObjectNode))
                 .then(spec -> api.update("/nodes/" + to, "", own -> {
                     own.set("Labels", spec.path("Labels").isObject() ? spec.path("Labels") : own.objectNode());
                     own.put("Availability", text(spec, "Availability"));
@@ -185,10 +187,5 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                 new ApiReply.Failed<>(fault, secret.redact(detail));
             case ApiReply.Ok<String> _, ApiReply.NotAsked<String> _ -> reply;
         };
-    }
-
-    @Override
-    public void close() {
-        api.close();
     }
 }

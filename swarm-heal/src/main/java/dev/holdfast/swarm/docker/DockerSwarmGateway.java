@@ -1,13 +1,20 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.DockerApi.text;
+import static dev.holdfast.swarm.docker.EngineJson.name;
+import static dev.holdfast.swarm.docker.EngineJson.orZero;
+import static dev.holdfast.swarm.docker.EngineJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.github.dockerjava.api.model.SwarmNodeDescription;
+import com.github.dockerjava.api.model.SwarmNodeManagerStatus;
+import com.github.dockerjava.api.model.SwarmNodeSpec;
+import com.github.dockerjava.api.model.SwarmNodeStatus;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.EngineReplies;
 import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.api.SwarmGateway.ForceRequest;
 import dev.holdfast.swarm.cluster.ClusterFacts;
 import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Endpoint;
@@ -18,7 +25,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,15 +33,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Calls the engine's HTTP API over docker-java's transport.
  *
- * <p>It reads and writes the JSON itself and does not use docker-java's commands: their {@code SwarmInfo} loses the cluster,
- * and their init cannot carry {@code DataPathPort}, which a force would then reset to its default.
+ * <p>docker-java's {@code SwarmInfo} loses the cluster, and its init cannot carry {@code DataPathPort}, which a force would then reset to its
+ * default. So these two are plain JSON.
  */
 public final class DockerSwarmGateway implements SwarmGateway {
 
@@ -55,28 +60,26 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private volatile boolean liveRestore;
     private volatile NodeAddresses forcedWith = NodeAddresses.DEFAULTS;
 
-    /**
-     * A gateway that connects at the first poll; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured.
-     */
-    public DockerSwarmGateway(URI dockerHost) {
-        this(dockerHost, StaleLeaderDetector.unchecked());
+    /** A gateway that believes the engine. */
+    public DockerSwarmGateway(EngineClient client) {
+        this(client, StaleLeaderDetector.unchecked());
     }
 
     /** The same, but it does not believe an engine that claims to lead without a quorum. */
-    public DockerSwarmGateway(URI dockerHost, StaleLeaderDetector heartbeats) {
-        this(dockerHost, DockerApi.READ_TIMEOUT, heartbeats);
+    public DockerSwarmGateway(EngineClient client, StaleLeaderDetector heartbeats) {
+        this(client, DockerApi.READ_TIMEOUT, heartbeats);
     }
 
-    DockerSwarmGateway(URI dockerHost, Duration readTimeout, StaleLeaderDetector heartbeats) {
+    DockerSwarmGateway(EngineClient client, Duration readTimeout, StaleLeaderDetector heartbeats) {
         this.heartbeats = heartbeats;
-        this.pollApi = new DockerApi(dockerHost, readTimeout);
-        this.forceApi = new DockerApi(dockerHost, FORCE_TIMEOUT);
-        this.localEngine = "unix".equals(dockerHost.getScheme());
+        this.pollApi = new DockerApi(client, readTimeout);
+        this.forceApi = new DockerApi(client, FORCE_TIMEOUT);
+        this.localEngine = client.isLocal();
     }
 
     @Override
     public EngineReplies observe() {
-        ApiReply<EngineInfo> info = pollApi.get("/info", answer -> {
+        ApiReply<EngineInfo> info = pollApi.get("/info", JsonNode.class).then(answer -> {
             String folder = text(answer, "DockerRootDir");
             dataFolder = folder.isEmpty() ? dataFolder : folder;
             liveRestore = answer.path("LiveRestoreEnabled").asBoolean();
@@ -96,7 +99,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
         }
         return new EngineReplies(
                 info,
-                pollApi.get("/nodes", DockerSwarmGateway::nodes)
+                nodes(pollApi, "")
                         .then(nodes -> heartbeats.isStuck(engine.nodeId(), nodes)
                                 ? new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, StaleLeaderDetector.STUCK)
                                 : new ApiReply.Ok<>(nodes)));
@@ -196,33 +199,28 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     private ApiReply<String> init(ObjectNode body) {
-        return forceApi.post("/swarm/init", body, node -> "the engine answered 200, node " + node.asText());
+        return forceApi.post("/swarm/init", body).map(node -> "the engine answered 200, node " + node.asText());
     }
 
-    @Override
-    public void close() {
-        pollApi.close();
-        forceApi.close();
-    }
-
-    static EngineInfo info(JsonNode root) {
+    static ApiReply<EngineInfo> info(JsonNode root) {
         JsonNode swarm = root.path("Swarm");
         if (!swarm.isObject()) {
-            throw new IllegalArgumentException("the answer to GET /info has no Swarm section");
+            return new ApiReply.Failed<>(
+                    ConnectionFault.NOT_UNDERSTOOD, "the answer to GET /info has no Swarm section");
         }
         List<Manager> remote = swarm.path("RemoteManagers")
                 .valueStream()
                 .map(m -> new Manager(
                         text(m, "NodeID"), "", Endpoint.parse(text(m, "Addr"), Endpoint.SWARM_PORT), "", false))
                 .toList();
-        return new EngineInfo(
+        return new ApiReply.Ok<>(new EngineInfo(
                 text(swarm, "LocalNodeState"),
                 swarm.path("ControlAvailable").asBoolean(false),
                 text(swarm, "NodeID"),
                 text(swarm, "NodeAddr"),
                 text(swarm, "Error"),
                 remote,
-                cluster(swarm.path("Cluster")));
+                cluster(swarm.path("Cluster"))));
     }
 
     private static @Nullable ClusterFacts cluster(JsonNode cluster) {
@@ -236,9 +234,11 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 : new ClusterFacts(id, autolock, port, trustRoot.isEmpty() ? null : trustRoot, forceRotate);
     }
 
-    static List<SwarmNode> nodes(JsonNode answer) {
-        List<SwarmNode> nodes = DockerApi.items(answer, DockerSwarmGateway::node);
-        return nodes.stream().map(node -> withTrueReachability(node, nodes)).toList();
+    static ApiReply<List<SwarmNode>> nodes(DockerApi api, String filter) {
+        return api.list("/nodes" + filter, com.github.dockerjava.api.model.SwarmNode.class, DockerSwarmGateway::node)
+                .map(nodes -> nodes.stream()
+                        .map(node -> withTrueReachability(node, nodes))
+                        .toList());
     }
 
     /** The leader reports a dead manager as reachable if another manager now has its address. This corrects that. */
@@ -256,23 +256,29 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 : old;
     }
 
-    private static SwarmNode node(JsonNode node) {
-        String id = text(node, "ID");
-        String hostname = text(node.path("Description"), "Hostname");
-        String address = text(node.path("Status"), "Addr");
+    static SwarmNode node(com.github.dockerjava.api.model.SwarmNode node) {
+        Optional<SwarmNodeSpec> spec = Optional.ofNullable(node.getSpec());
+        Optional<SwarmNodeStatus> status = Optional.ofNullable(node.getStatus());
+        String id = text(node.getId());
+        String hostname = text(Optional.ofNullable(node.getDescription()).map(SwarmNodeDescription::getHostname));
+        String address = text(status.map(SwarmNodeStatus::getAddress));
         Manager manager = null;
-        if (node.path("ManagerStatus") instanceof ObjectNode raft) {
-            Endpoint advertised = Endpoint.parse(text(raft, "Addr"), Endpoint.SWARM_PORT);
+        SwarmNodeManagerStatus raft = node.getManagerStatus();
+        if (raft != null) {
+            Endpoint advertised = Endpoint.parse(text(raft.getAddr()), Endpoint.SWARM_PORT);
             Endpoint endpoint = advertised != null ? advertised : Endpoint.parse(address, Endpoint.SWARM_PORT);
-            boolean leader = raft.path("Leader").asBoolean(false);
-            manager = new Manager(id, hostname, endpoint, text(raft, "Reachability"), leader);
+            manager = new Manager(
+                    id, hostname, endpoint, name(Optional.ofNullable(raft.getReachability())), raft.isLeader());
         }
-        JsonNode spec = node.path("Spec");
-        String state = text(node.path("Status"), "State");
-        long version = node.at("/Version/Index").asLong(0);
-        Set<String> labels =
-                spec.path("Labels").propertyStream().map(Map.Entry::getKey).collect(Collectors.toUnmodifiableSet());
         return new SwarmNode(
-                id, hostname, text(spec, "Role"), text(spec, "Availability"), state, address, version, labels, manager);
+                id,
+                hostname,
+                name(spec.map(SwarmNodeSpec::getRole)),
+                name(spec.map(SwarmNodeSpec::getAvailability)),
+                name(status.map(SwarmNodeStatus::getState)),
+                address,
+                node.getVersion() == null ? 0 : orZero(node.getVersion().getIndex()),
+                Set.copyOf(spec.map(SwarmNodeSpec::getLabels).orElse(Map.of()).keySet()),
+                manager);
     }
 }

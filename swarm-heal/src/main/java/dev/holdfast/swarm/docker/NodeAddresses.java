@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.DockerApi.text;
+import static dev.holdfast.swarm.docker.EngineJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -27,7 +27,7 @@ record NodeAddresses(String listen, String advertise, String dataPath) {
     /** {@return the addresses in the engine's own file; empty if that can't be read} */
     static Optional<NodeAddresses> read(String dataFolder) {
         try {
-            JsonNode state = DockerApi.JSON.readTree(
+            JsonNode state = EngineJson.JSON.readTree(
                     Path.of(dataFolder, "swarm/docker-state.json").toFile());
             return Optional.of(new NodeAddresses(
                     text(state, "ListenAddr"), text(state, "AdvertiseAddr"), text(state, "DataPathAddr")));
@@ -41,7 +41,7 @@ record NodeAddresses(String listen, String advertise, String dataPath) {
 
     /** {@return the address fields of an init or a join} */
     ObjectNode request(InetAddress advertised, int port) {
-        ObjectNode body = DockerApi.JSON
+        ObjectNode body = EngineJson.JSON
                 .createObjectNode()
                 .put("ListenAddr", new Endpoint(listenAddress(advertised).getHostAddress(), port).toString())
                 .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());

@@ -1,19 +1,36 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.DockerApi.text;
+import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
+import static dev.holdfast.swarm.docker.EngineJson.orZero;
+import static dev.holdfast.swarm.docker.EngineJson.text;
 
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.command.InspectImageResponse;
+import com.github.dockerjava.api.model.ContainerSpec;
+import com.github.dockerjava.api.model.Driver;
+import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.Mount;
+import com.github.dockerjava.api.model.MountType;
+import com.github.dockerjava.api.model.RestartPolicy;
+import com.github.dockerjava.api.model.ServiceRestartCondition;
+import com.github.dockerjava.api.model.ServiceRestartPolicy;
+import com.github.dockerjava.api.model.VolumeOptions;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -40,7 +57,8 @@ final class RestartRisk {
     }
 
     static ApiReply<String> ofSlowStop(DockerApi api) {
-        return ofRunningServices(api, id -> api.get("/services/" + id, service -> riskOfKill(service.path("Spec"))));
+        return ofRunningServices(
+                api, id -> api.get("/services/" + id, EngineService.class).map(RestartRisk::riskOfKill));
     }
 
     private static ApiReply<String> ofRunningServices(DockerApi api, Function<String, ApiReply<String>> byId) {
@@ -49,11 +67,10 @@ final class RestartRisk {
                         tasks.stream().map(TaskContainer::serviceId).distinct().map(byId)));
     }
 
-    static String riskOfKill(JsonNode spec) {
-        Duration grace = Duration.ofNanos(
-                spec.at("/TaskTemplate/ContainerSpec/StopGracePeriod").asLong());
+    static String riskOfKill(EngineService service) {
+        Duration grace = Duration.ofNanos(orZero(service.container().getStopGracePeriod()));
         return grace.compareTo(ENGINE_STOP_GRACE) > 0
-                ? "it would kill " + text(spec, "Name") + " before the end of its stop grace period"
+                ? "it would kill " + service.spec().getName() + " before the end of its stop grace period"
                 : "";
     }
 
@@ -63,9 +80,8 @@ final class RestartRisk {
     }
 
     static ApiReply<String> ofStart(DockerApi api, @Nullable Path settingsFile) {
-        return api.get(
-                "/info",
-                info -> info.path("LiveRestoreEnabled").asBoolean()
+        return api.get("/info", JsonNode.class)
+                .map(info -> info.path("LiveRestoreEnabled").asBoolean()
                         ? LIVE_RESTORE
                         : settingsFile == null ? "" : riskOfSettings(settingsFile, text(info, "ServerVersion")));
     }
@@ -76,8 +92,8 @@ final class RestartRisk {
         String invalid = "the engine would not start again, because " + file + " is not valid JSON";
         try {
             ObjectReader reader = old
-                    ? DockerApi.JSON.reader()
-                    : DockerApi.JSON.reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+                    ? EngineJson.JSON.reader()
+                    : EngineJson.JSON.reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
             JsonNode settings = reader.readTree(Files.readAllBytes(file));
             if (old && settings.isMissingNode()) {
                 return invalid;
@@ -105,10 +121,10 @@ final class RestartRisk {
     }
 
     /** The engine tries only once to start a container. That may fail if it needs the Swarm or another container. */
-    static String riskOfStandalone(JsonNode container) {
+    static String riskOfStandalone(InspectContainerResponse container) {
         String name = StandaloneContainers.name(container);
 
-        String status = text(container.path("State"), "Status");
+        String status = text(StandaloneContainers.state(container).getStatus());
         if (status.equals("exited")) {
             // It may take the port or the volume of the service that has replaced it.
             return wakesWithEngine(container)
@@ -116,39 +132,43 @@ final class RestartRisk {
                             .formatted(name)
                     : "";
         }
+        HostConfig host = container.getHostConfig();
         boolean returns = isMeantToRun(container)
                 && status.equals("running")
-                && Stream.of("NetworkMode", "PidMode", "IpcMode")
-                        .noneMatch(
-                                mode -> text(container.path("HostConfig"), mode).startsWith("container:"))
-                && container.at("/NetworkSettings/Networks").findValuesAsText("NetworkID").stream()
-                        .noneMatch(StandaloneContainers::isSwarmId);
+                && Stream.of(text(host.getNetworkMode()), text(host.getPidMode()), text(host.getIpcMode()))
+                        .noneMatch(mode -> mode.startsWith("container:"))
+                && StandaloneContainers.swarmNetworks(container).findAny().isEmpty();
         return returns ? "" : "it would stop the container " + name + ", which may not start again by itself";
     }
 
-    static boolean isMeantToRun(JsonNode container) {
-        return text(container.at("/HostConfig/RestartPolicy"), "Name").matches("always|unless-stopped");
+    static boolean isMeantToRun(InspectContainerResponse container) {
+        return text(policy(container).getName()).matches("always|unless-stopped");
+    }
+
+    private static RestartPolicy policy(InspectContainerResponse container) {
+        return Optional.ofNullable(container.getHostConfig())
+                .map(HostConfig::getRestartPolicy)
+                .orElseGet(RestartPolicy::noRestart);
     }
 
     /** Only {@code unless-stopped} remembers a stop by hand (moby, {@code ShouldRestart}). */
-    private static boolean wakesWithEngine(JsonNode stopped) {
-        JsonNode policy = stopped.at("/HostConfig/RestartPolicy");
-        long tries = policy.path("MaximumRetryCount").asLong();
-        return switch (text(policy, "Name")) {
+    private static boolean wakesWithEngine(InspectContainerResponse stopped) {
+        long tries = orZero(policy(stopped).getMaximumRetryCount());
+        return switch (text(policy(stopped).getName())) {
             case "always" -> true;
             case "on-failure" ->
-                stopped.at("/State/ExitCode").asInt() != 0
-                        && (tries == 0 || stopped.path("RestartCount").asLong() < tries);
+                orZero(stopped.getState().getExitCodeLong()) != 0
+                        && (tries == 0 || orZero(stopped.getRestartCount()) < tries);
             default -> false;
         };
     }
 
-    private static String riskOfStop(JsonNode spec) {
-        boolean once = DockerServiceGateway.service(
-                        DockerApi.JSON.createObjectNode().set("Spec", spec))
-                .once();
-        String risk = once ? "it must not run twice" : riskOf(spec);
-        return risk.isEmpty() ? riskOfKill(spec) : "it would stop " + text(spec, "Name") + ": " + risk;
+    private static String riskOfStop(EngineService service) {
+        boolean once = DockerServiceGateway.service(service).once();
+        String risk = once ? "it must not run twice" : riskOf(service);
+        return risk.isEmpty()
+                ? riskOfKill(service)
+                : "it would stop " + service.spec().getName() + ": " + risk;
     }
 
     /** Only the risk for the data, whatever the restart policy is. */
@@ -156,85 +176,84 @@ final class RestartRisk {
         return withImage(api, serviceId, RestartRisk::riskOfMounts);
     }
 
-    private static ApiReply<String> withImage(DockerApi api, String serviceId, Function<JsonNode, String> ofSpec) {
-        return api.get("/services/" + serviceId, service -> service.path("Spec"))
-                .then(spec -> {
-                    String risk = ofSpec.apply(spec);
-                    return new ApiReply.Ok<>(
-                            risk.isEmpty() ? riskOfImage(api, spec.at("/TaskTemplate/ContainerSpec")) : risk);
-                });
+    private static ApiReply<String> withImage(DockerApi api, String serviceId, Function<EngineService, String> ofSpec) {
+        return api.get("/services/" + serviceId, EngineService.class).then(service -> {
+            String risk = ofSpec.apply(service);
+            return new ApiReply.Ok<>(risk.isEmpty() ? riskOfImage(api, service.container()) : risk);
+        });
     }
 
     /** Each new container gets a fresh volume for a VOLUME of its image, unless the service mounts something there. */
-    private static String riskOfImage(DockerApi api, JsonNode container) {
-        ApiReply<JsonNode> image =
-                api.get("/images/" + text(container, "Image") + "/json", found -> found.at("/Config/Volumes"));
-        if (!(image instanceof ApiReply.Ok<JsonNode>(JsonNode volumes))) {
+    private static String riskOfImage(DockerApi api, ContainerSpec container) {
+        ApiReply<InspectImageResponse> image =
+                api.get("/images/" + container.getImage() + "/json", InspectImageResponse.class);
+        if (!(image instanceof ApiReply.Ok<InspectImageResponse>(InspectImageResponse found))) {
             return "the volumes of its image are unknown on this host (" + image.text() + "); to allow it: docker pull "
-                    + text(container, "Image");
+                    + container.getImage();
         }
-        List<String> mounted = container
-                .path("Mounts")
-                .valueStream()
-                .map(mount -> text(mount, "Target").replaceFirst("/$", ""))
+        List<String> mounted = orEmpty(container.getMounts()).stream()
+                .map(mount -> text(mount.getTarget()).replaceFirst("/$", ""))
                 .toList();
-        return volumes.propertyStream()
-                .map(volume -> volume.getKey().replaceFirst("/$", ""))
+        return Optional.ofNullable(found.getConfig()).stream()
+                .flatMap(config -> orEmpty(config.getVolumes()).keySet().stream())
+                .map(volume -> volume.replaceFirst("/$", ""))
                 .filter(path -> !mounted.contains(path))
                 .findFirst()
                 .map(path -> "a new task would lose the data in " + path + ", a volume of its image")
                 .orElse("");
     }
 
-    static String riskOf(JsonNode spec) {
-        JsonNode restart = spec.at("/TaskTemplate/RestartPolicy");
-        if (DockerServiceGateway.replicas(spec.path("Mode")) == SwarmService.JOB) {
+    static String riskOf(EngineService service) {
+        ServiceRestartPolicy restart = service.restart();
+        if (DockerServiceGateway.replicas(service) == SwarmService.JOB) {
             return "it is a job, which would run again";
         }
-        if (!restart.path("Condition").asText("any").equals("any")
-                || restart.path("MaxAttempts").asLong() > 0) {
+        if ((restart.getCondition() != null && restart.getCondition() != ServiceRestartCondition.ANY)
+                || orZero(restart.getMaxAttempts()) > 0) {
             return "its restart policy does not replace every task that ends";
         }
-        if (Duration.ofNanos(restart.path("Delay").asLong()).toMinutes() > 0) {
+        if (Duration.ofNanos(orZero(restart.getDelay())).toMinutes() > 0) {
             return "its restart delay is a minute or more";
         }
-        return riskOfMounts(spec);
+        return riskOfMounts(service);
     }
 
-    private static String riskOfMounts(JsonNode spec) {
-        JsonNode task = spec.path("TaskTemplate");
-        boolean pinned = DockerServiceGateway.replicas(spec.path("Mode")) == SwarmService.GLOBAL
-                || task.path("Placement")
-                        .path("Constraints")
-                        .valueStream()
-                        .anyMatch(rule -> rule.asText().matches("\\s*node\\.(id|hostname)\\s*==.*"));
+    private static String riskOfMounts(EngineService service) {
+        boolean pinned = DockerServiceGateway.replicas(service) == SwarmService.GLOBAL
+                || orEmpty(service.placement().getConstraints()).stream()
+                        .anyMatch(rule -> rule.matches("\\s*node\\.(id|hostname)\\s*==.*"));
         // A volume without a name, or named after the task, belongs to one container, also on the same host.
-        boolean losesData = localMounts(spec)
-                .anyMatch(mount -> !pinned || text(mount, "Source").matches("|.*\\.Task\\.(ID|Name).*"));
+        boolean losesData = localMounts(service)
+                .anyMatch(mount -> !pinned || text(mount.getSource()).matches("|.*\\.Task\\.(ID|Name).*"));
         return losesData ? "a new task may start without the data of its volumes" : "";
     }
 
     /** {@return whether a task on another host would find one of the service's mounts empty} */
-    static boolean hasLocalData(JsonNode spec) {
-        return localMounts(spec).findAny().isPresent();
+    static boolean hasLocalData(EngineService service) {
+        return localMounts(service).findAny().isPresent();
     }
 
-    private static Stream<JsonNode> localMounts(JsonNode spec) {
-        boolean movable = Stream.of("/Labels", "/TaskTemplate/ContainerSpec/Labels")
-                .anyMatch(labels -> text(spec.at(labels), "holdfast.data").equals("movable"));
-        return spec.at("/TaskTemplate/ContainerSpec/Mounts").valueStream().filter(mount -> !movable && isLocal(mount));
+    private static Stream<Mount> localMounts(EngineService service) {
+        boolean movable = Stream.of(
+                        orEmpty(service.spec().getLabels()),
+                        orEmpty(service.container().getLabels()))
+                .anyMatch(labels -> "movable".equals(labels.get("holdfast.data")));
+        return orEmpty(service.container().getMounts()).stream().filter(mount -> !movable && isLocal(mount));
     }
 
-    private static boolean isLocal(JsonNode mount) {
-        JsonNode driver = mount.at("/VolumeOptions/DriverConfig");
-        return switch (text(mount, "Type")) {
-            case "tmpfs", "image", "cluster" -> false;
+    private static boolean isLocal(Mount mount) {
+        Map<String, String> options = Optional.ofNullable(mount.getVolumeOptions())
+                .map(VolumeOptions::getDriverConfig)
+                .map(Driver::getOptions)
+                .orElse(Map.of());
+        return switch (Objects.requireNonNullElse(mount.getType(), MountType.VOLUME)) {
+            case TMPFS, IMAGE, NPIPE -> false;
             // A missing folder keeps a task from starting. A missing volume is created, empty.
-            case "bind" ->
-                !mount.path("ReadOnly").asBoolean()
-                        && !NO_DATA.matcher(text(mount, "Source")).matches();
+            case BIND ->
+                !Boolean.TRUE.equals(mount.getReadOnly())
+                        && !NO_DATA.matcher(text(mount.getSource())).matches();
             // A plug-in may keep its volumes on the host too, so only these file systems are known to be safe.
-            default -> !text(driver.path("Options"), "type").matches("nfs4?|cifs|smb3|ceph|tmpfs");
+            case VOLUME -> !text(options.get("type")).matches("nfs4?|cifs|smb3|ceph|tmpfs");
         };
     }
 }

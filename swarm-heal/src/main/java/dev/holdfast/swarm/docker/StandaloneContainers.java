@@ -1,16 +1,27 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.DockerApi.text;
+import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
+import static dev.holdfast.swarm.docker.EngineJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.Container;
+import com.github.dockerjava.api.model.ContainerNetwork;
+import com.github.dockerjava.api.model.ContainerNetworkSettings;
+import com.github.dockerjava.api.model.NetworkSettings;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.CheckResult;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The containers that belong to no service. They outlive a force or a rejoin of their node, but the engine does not
@@ -26,16 +37,16 @@ final class StandaloneContainers {
     private StandaloneContainers() {}
 
     /** Inspects those that run, and those that have stopped as far as the engine can tell: old hosts have thousands, and damaged ones. */
-    static <T> ApiReply<List<T>> inspect(DockerApi api, Function<JsonNode, T> read) {
-        return api.get("/containers/json", StandaloneContainers::ids).then(running -> {
+    static <T> ApiReply<List<T>> inspect(DockerApi api, Function<InspectContainerResponse, T> read) {
+        return list(api, "/containers/json").map(Map::keySet).then(running -> {
             List<T> all = new ArrayList<>();
             Set<String> ids = new LinkedHashSet<>(running);
-            if (api.get(NEWEST_STOPPED, StandaloneContainers::ids)
-                    instanceof ApiReply.Ok<List<String>>(List<String> stopped)) {
+            if (list(api, NEWEST_STOPPED).map(Map::keySet) instanceof ApiReply.Ok<Set<String>>(Set<String> stopped)) {
                 ids.addAll(stopped);
             }
             for (String id : ids) {
-                ApiReply<T> reply = api.get("/containers/" + id + "/json", read);
+                ApiReply<T> reply = api.get("/containers/" + id + "/json", InspectContainerResponse.class)
+                        .map(read);
                 if (reply instanceof ApiReply.Ok<T>(T container)) {
                     all.add(container);
                 } else if (!(reply instanceof ApiReply.Refused<T>(int status, String _)
@@ -47,38 +58,58 @@ final class StandaloneContainers {
         });
     }
 
-    private static List<String> ids(JsonNode list) {
-        return DockerApi.items(list, container -> container).stream()
-                .filter(StandaloneContainers::isStandalone)
-                .map(container -> text(container, "Id"))
+    /** {@return the ids of each one's Swarm networks, by its own id} */
+    private static ApiReply<Map<String, List<String>>> list(DockerApi api, String path) {
+        return api.list(
+                        path,
+                        Container.class,
+                        container -> Optional.of(Map.entry(text(container.getId()), networkIds(container)))
+                                .filter(_ ->
+                                        !orEmpty(container.getLabels()).containsKey("com.docker.swarm.service.id")))
+                .map(all -> all.stream()
+                        .flatMap(Optional::stream)
+                        .collect(Collectors.toMap(
+                                Map.Entry::getKey, Map.Entry::getValue, (first, _) -> first, LinkedHashMap::new)));
+    }
+
+    private static List<String> networkIds(Container container) {
+        return swarmNetworks(
+                        Optional.ofNullable(container.getNetworkSettings()).map(ContainerNetworkSettings::getNetworks))
+                .map(network -> text(network.getValue().getNetworkID()))
                 .toList();
     }
 
-    private static boolean isStandalone(JsonNode container) {
-        return !container.path("Labels").has("com.docker.swarm.service.id");
+    static Stream<Map.Entry<String, ContainerNetwork>> swarmNetworks(InspectContainerResponse container) {
+        return swarmNetworks(Optional.ofNullable(container.getNetworkSettings()).map(NetworkSettings::getNetworks));
     }
 
-    static String name(JsonNode inspected) {
-        return text(inspected, "Name").replaceFirst("^/", "");
+    private static Stream<Map.Entry<String, ContainerNetwork>> swarmNetworks(
+            Optional<Map<String, ContainerNetwork>> all) {
+        return all.orElse(Map.of()).entrySet().stream()
+                .filter(network -> network.getValue() != null
+                        && text(network.getValue().getNetworkID()).length() == SWARM_ID_LENGTH);
+    }
+
+    static String name(InspectContainerResponse container) {
+        return text(container.getName()).replaceFirst("^/", "");
+    }
+
+    static InspectContainerResponse.ContainerState state(InspectContainerResponse container) {
+        return Objects.requireNonNullElse(container.getState(), container.new ContainerState());
     }
 
     /** {@return a failed check for each container that has dropped off a network} */
     static List<CheckResult> check(DockerApi api) {
-        if (!(api.get("/containers/json", list -> DockerApi.items(list, container -> container))
-                instanceof ApiReply.Ok<List<JsonNode>>(List<JsonNode> all))) {
+        if (!(list(api, "/containers/json") instanceof ApiReply.Ok<Map<String, List<String>>>(var networks))) {
             return List.of(CheckResult.notChecked("containers outside of services, because the engine did not answer"));
         }
-        List<JsonNode> standalone =
-                all.stream().filter(StandaloneContainers::isStandalone).toList();
-        Set<String> ids = standalone.stream().map(each -> text(each, "Id")).collect(Collectors.toSet());
         List<CheckResult> checks = new ArrayList<>();
-        standalone.stream()
-                .flatMap(container -> container.at("/NetworkSettings/Networks").valueStream())
-                .map(network -> text(network, "NetworkID"))
-                .filter(StandaloneContainers::isSwarmId)
+        networks.values().stream()
+                .flatMap(List::stream)
                 .distinct()
                 .forEach(id -> checks.addAll(
-                        api.get("/networks/" + id + "?verbose=true", network -> droppedOff(network, ids))
+                        api.get("/networks/" + id + "?verbose=true", JsonNode.class)
+                                                .map(network -> droppedOff(network, networks.keySet()))
                                         instanceof ApiReply.Ok<List<CheckResult>>(List<CheckResult> dropped)
                                 ? dropped
                                 : List.of(CheckResult.notChecked("containers outside of services on network " + id))));
@@ -100,9 +131,5 @@ final class StandaloneContainers {
                         "container %1$s has dropped off network %2$s; docker restart %1$s brings it back"
                                 .formatted(text(each.getValue(), "Name"), text(network, "Name"))))
                 .toList();
-    }
-
-    static boolean isSwarmId(String networkId) {
-        return networkId.length() == SWARM_ID_LENGTH;
     }
 }

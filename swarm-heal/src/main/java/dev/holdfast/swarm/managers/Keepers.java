@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs each {@link Keeper} in turn and logs changes. At most one acts in a round, so that the next one sees the result.
  */
-public final class Keepers implements Maintenance, PeerRequestHandler, AutoCloseable {
+public final class Keepers implements Maintenance, PeerRequestHandler {
 
     private final KeeperDependencies ports;
     private final RepairRunner repairs;
@@ -193,10 +193,5 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
                 now.mode() == MaintenanceMode.OFF ? 0 : now.target(),
                 tasks,
                 repairs.journal().counts());
-    }
-
-    @Override
-    public void close() {
-        ports.administration().close();
     }
 }

@@ -4,10 +4,11 @@ import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.peer.TaskAssignments;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Engine queries about tasks that must not run twice. Methods may block for some seconds, and throw nothing. */
-public interface OnceEngine extends AutoCloseable {
+public interface OnceEngine {
 
     /** Set to {@code true} on a service or on its containers. */
     String LABEL = "holdfast.once";
@@ -16,9 +17,13 @@ public interface OnceEngine extends AutoCloseable {
     @Nullable
     List<TaskContainer> tasks();
 
-    /** {@return what the leader says of a node; null if it was not reached, or if this engine is not a manager} */
+    /**
+     * {@return what the leader says of a node; null if it was not reached, or if this engine is not a manager}
+     *
+     * @param serviceIds the answer covers the tasks of these services, and of those with the label
+     */
     @Nullable
-    TaskAssignments ask(String nodeId);
+    TaskAssignments ask(String nodeId, Set<String> serviceIds);
 
     /** {@return the managers' addresses if this engine is a worker; otherwise empty} */
     List<Endpoint> managers();
@@ -27,7 +32,4 @@ public interface OnceEngine extends AutoCloseable {
     default boolean isConnected(List<Endpoint> managers) {
         return false;
     }
-
-    @Override
-    void close();
 }

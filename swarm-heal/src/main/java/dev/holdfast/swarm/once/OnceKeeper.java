@@ -230,7 +230,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         // A worker's engine takes a second to refuse, so it is asked only once.
         List<Endpoint> managers = worker ? engine.managers() : List.of();
         long askedAt = clock.sinceBoot().toMillis();
-        TaskAssignments assignments = managers.isEmpty() ? askLeader(node) : null;
+        TaskAssignments assignments = managers.isEmpty() ? askLeader(node, watchedServices()) : null;
         if (assignments != null) {
             manager = true;
         } else {
@@ -289,8 +289,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     }
 
     /** {@return the leader's answer, unless another leader may start the same tasks} Workers get no answer then either. */
-    private @Nullable TaskAssignments askLeader(String node) {
-        TaskAssignments assignments = engine.ask(node);
+    private @Nullable TaskAssignments askLeader(String node, Set<String> serviceIds) {
+        TaskAssignments assignments = engine.ask(node, serviceIds);
         boolean distrusted = assignments != null && tieBreaker.hasRival();
         leaderDistrusted = distrusted;
         return distrusted ? null : assignments;
@@ -308,6 +308,15 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         return connectedAt == null || askedAt - connectedAt > MAX_STUCK_HEARTBEATS * assignments.heartbeatMillis()
                 ? askedAt
                 : connectedAt;
+    }
+
+    /** {@return the services of the tasks that an answer may kill or resume} The label may be only on a container, or gone by now. */
+    private synchronized Set<String> watchedServices() {
+        return Stream.concat(
+                        policy.guarded(running).stream(),
+                        running.stream().filter(task -> frozenAtLastPoll.contains(task.container())))
+                .map(TaskContainer::serviceId)
+                .collect(Collectors.toSet());
     }
 
     private synchronized boolean exists(TaskContainer task) {
@@ -423,7 +432,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 .toList();
         TaskAssignments other = null;
         for (String agent : agents) {
-            PeerReply reply = peers.ask(agent, new PeerRequest.Word(node), PEER_TIMEOUT);
+            PeerReply reply = peers.ask(agent, new PeerRequest.Word(node, watchedServices()), PEER_TIMEOUT);
             if (reply instanceof PeerReply.Refused refused
                     && refused.reason().equals(Reason.ONCE_WITNESS_LOST.label())) {
                 leaderDistrusted = true;
@@ -452,7 +461,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     @Override
     public PeerReply answer(String from, PeerRequest request) {
-        TaskAssignments assignments = request instanceof PeerRequest.Word(String nodeId) ? askLeader(nodeId) : null;
+        TaskAssignments assignments = request instanceof PeerRequest.Word(String nodeId, Set<String> serviceIds)
+                ? askLeader(nodeId, serviceIds)
+                : null;
         return assignments != null
                 ? new PeerReply.Word(assignments)
                 : PeerReply.refused(leaderDistrusted ? Reason.ONCE_WITNESS_LOST : Reason.NO_LEADER, "");
@@ -483,7 +494,6 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         synchronized (this) {
             freezer.close();
         }
-        engine.close();
         if (!saved.guarded().isEmpty()) {
             save(new Known(saved.services(), saved.guarded(), policy.until(), manager));
         }

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the leader says to a node about its tasks.
+ * What the leader says to a node about its tasks: those that must not run twice, and those that it asked about.
  *
  * @param node the node's state: {@code ready}, {@code unknown} after a change of leaders, {@code down}; empty if there
  *     is no such node

@@ -100,12 +100,14 @@ final class PortCheck {
                 .filter(service -> here.contains(service.id()))
                 .flatMap(service -> service.ports().stream())
                 .collect(Collectors.toSet());
+        var tasksOf = SwarmTask.byService(list.tasks());
         List<String> found = new ArrayList<>();
         for (SwarmService service : list.services()) {
-            String hosts = list.tasks().stream()
-                    .filter(task -> task.serviceId().equals(service.id()) && task.isRunning())
+            String hosts = tasksOf.apply(service).stream()
+                    .filter(SwarmTask::isRunning)
                     .flatMap(task -> seen.node(task.nodeId()).filter(SwarmNode::isReady).stream())
                     .map(SwarmNode::hostname)
+                    .distinct()
                     .sorted()
                     .collect(Collectors.joining(", "));
             boolean couldBeHere = service.replicas() > 0
@@ -122,10 +124,11 @@ final class PortCheck {
     }
 
     private static List<Target> targets(SwarmSnapshot seen, List<SwarmService> services, List<SwarmTask> tasks) {
+        var tasksOf = SwarmTask.byService(tasks);
         List<Target> targets = new ArrayList<>();
         for (SwarmService service : services) {
-            List<String> runsOn = tasks.stream()
-                    .filter(task -> task.isRunning() && task.serviceId().equals(service.id()))
+            List<String> runsOn = tasksOf.apply(service).stream()
+                    .filter(SwarmTask::isRunning)
                     .map(SwarmTask::nodeId)
                     .toList();
             for (SwarmService.PublishedPort port : service.ports()) {

@@ -192,8 +192,9 @@ public final class ServiceCheck {
     /** One check for each service that wants tasks, and for each job that fails. */
     static List<CheckResult> tasks(List<SwarmService> services, List<SwarmTask> tasks, Instant now) {
         List<CheckResult> checks = new ArrayList<>();
+        var tasksOf = SwarmTask.byService(tasks);
         for (SwarmService service : services) {
-            CheckResult check = tasks(service, tasks, now);
+            CheckResult check = tasks(service, tasksOf.apply(service), now);
             if (service.wantsTasks() || !check.good()) {
                 checks.add(check);
             }
@@ -205,10 +206,8 @@ public final class ServiceCheck {
      * A global service has a task for each node that may run it. A service whose newest tasks have completed passes, unless it
      * publishes a port. One whose tasks keep failing does not, even if they run right now.
      */
-    private static CheckResult tasks(SwarmService service, List<SwarmTask> tasks, Instant now) {
-        List<SwarmTask> own = tasks.stream()
-                .filter(task -> task.serviceId().equals(service.id()))
-                .toList();
+    private static CheckResult tasks(SwarmService service, List<SwarmTask> own, Instant now) {
+        var slotOf = SwarmTask.bySlot(own);
         long running = own.stream().filter(SwarmTask::isRunning).count();
         long scheduled = own.stream().filter(SwarmTask::isWanted).count();
         boolean job = service.replicas() == SwarmService.JOB;
@@ -237,7 +236,9 @@ public final class ServiceCheck {
                         .values()
                         .stream()
                         .anyMatch(failures -> failures >= REPEATED_FAILURES);
-        long betweenRuns = own.stream().filter(task -> isBetweenRuns(task, own)).count();
+        long betweenRuns = own.stream()
+                .filter(task -> isBetweenRuns(task, slotOf.apply(task)))
+                .count();
         boolean unplaced = service.replicas() == SwarmService.GLOBAL && own.isEmpty();
         boolean portDead =
                 (done || unplaced) && service.wantsTasks() && !service.ports().isEmpty();
@@ -253,7 +254,7 @@ public final class ServiceCheck {
         }
         String why = own.stream()
                 .filter(task -> !task.isRunning() && !task.message().isEmpty())
-                .filter(task -> failing || !hasRunSince(task, own))
+                .filter(task -> failing || !hasRunSince(task, slotOf.apply(task)))
                 .max(Comparator.comparing(SwarmTask::at))
                 .map(task -> " (last error" + (task.state().equals("unknown") ? "" : age(task.at(), now)) + ": "
                         + task.message() + ")")
@@ -280,10 +281,9 @@ public final class ServiceCheck {
                         + (good ? "" : why));
     }
 
-    private static boolean hasRunSince(SwarmTask failed, List<SwarmTask> own) {
-        return own.stream()
-                .anyMatch(later -> later.slotKey().equals(failed.slotKey())
-                        && later.at().isAfter(failed.at())
+    private static boolean hasRunSince(SwarmTask failed, List<SwarmTask> slot) {
+        return slot.stream()
+                .anyMatch(later -> later.at().isAfter(failed.at())
                         && Set.of("running", "unknown", "shutdown", "orphaned").contains(later.state()));
     }
 
@@ -299,10 +299,10 @@ public final class ServiceCheck {
                         .count();
     }
 
-    private static boolean isBetweenRuns(SwarmTask next, List<SwarmTask> own) {
+    private static boolean isBetweenRuns(SwarmTask next, List<SwarmTask> slot) {
         return next.state().equals("waiting")
-                && own.stream()
-                        .filter(task -> !task.isWanted() && task.slotKey().equals(next.slotKey()))
+                && slot.stream()
+                        .filter(task -> !task.isWanted())
                         .max(Comparator.comparing(SwarmTask::at))
                         .filter(last -> last.state().equals("complete"))
                         .isPresent();

@@ -36,9 +36,10 @@ public final class ServiceListReader {
     /** Without the ended tasks, a service that has completed would look like one that lacks its task. */
     private static List<SwarmService> checkable(
             ServiceGateway gateway, List<SwarmService> services, List<SwarmTask> tasks) {
+        var tasksOf = SwarmTask.byService(tasks);
         return services.stream()
-                .filter(service -> gateway.listsEndedTasks()
-                        || tasks.stream().anyMatch(task -> task.serviceId().equals(service.id())))
+                .filter(service ->
+                        gateway.listsEndedTasks() || !tasksOf.apply(service).isEmpty())
                 .toList();
     }
 }

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,59 +61,55 @@ public final class StoppedTasks {
 
     /** {@return the tasks; those that were stopped and not replaced count as failed, with a hint} Any thread may call it. */
     public List<SwarmTask> marked(List<SwarmService> services, List<SwarmTask> tasks) {
+        var slotOf = SwarmTask.bySlot(tasks);
+        Map<String, String> names = services.stream().collect(Collectors.toMap(SwarmService::id, SwarmService::name));
         return tasks.stream()
-                .map(task -> services.stream()
-                        .filter(service -> isLeftStopped(task, service, tasks))
-                        .findFirst()
-                        .map(service -> task.with(
+                .map(task -> names.containsKey(task.serviceId()) && isLeftStopped(task, slotOf.apply(task))
+                        ? task.with(
                                 "failed",
-                                "healing stopped it"
-                                        + NOT_RESTARTED + "; docker service update --force "
-                                        + service.name() + " does"))
-                        .orElse(task))
+                                "healing stopped it" + NOT_RESTARTED + "; docker service update --force "
+                                        + names.get(task.serviceId()) + " does")
+                        : task)
                 .toList();
     }
 
     /** {@return the services that may be started again} That replaces all their tasks, so none may run or have completed by itself. */
     List<SwarmService> toStart(ServiceList list) {
-        List<SwarmTask> tasks = list.tasks();
+        var tasksOf = SwarmTask.byService(list.tasks());
+        var slotOf = SwarmTask.bySlot(list.tasks());
         return list.services().stream()
                 .filter(service -> service.wantsTasks() && !service.oneShot())
-                .filter(service -> tasks.stream().anyMatch(task -> isLeftStopped(task, service, tasks)))
-                .filter(service -> tasks.stream()
-                        .filter(task -> task.serviceId().equals(service.id()) && !isLeftStopped(task, service, tasks))
+                .filter(service ->
+                        tasksOf.apply(service).stream().anyMatch(task -> isLeftStopped(task, slotOf.apply(task))))
+                .filter(service -> tasksOf.apply(service).stream()
+                        .filter(task -> !isLeftStopped(task, slotOf.apply(task)))
                         .noneMatch(task -> (task.isWanted() && !isDelayed(task))
-                                || (task.state().equals("complete") && isLast(task, tasks))))
+                                || (task.state().equals("complete") && isLast(task, slotOf.apply(task)))))
                 .toList();
     }
 
-    private boolean isLeftStopped(SwarmTask task, SwarmService service, List<SwarmTask> tasks) {
-        Long at = stoppedAt(task, tasks);
+    private boolean isLeftStopped(SwarmTask task, List<SwarmTask> slot) {
+        Long at = stoppedAt(task, slot);
         return at != null
-                && task.serviceId().equals(service.id())
                 && task.desired().equals("shutdown")
                 && List.of("complete", "failed").contains(task.state())
                 && task.at().isBefore(Instant.ofEpochSecond(at).plus(ENDS_WITHIN))
-                && isLast(task, tasks);
+                && isLast(task, slot);
     }
 
     /** A restart of the engine right after a force also removes the container that was made to replace a stopped task. */
-    private @Nullable Long stoppedAt(SwarmTask task, List<SwarmTask> tasks) {
+    private @Nullable Long stoppedAt(SwarmTask task, List<SwarmTask> slot) {
         boolean lostContainer = task.state().equals("failed") && task.message().contains("No such container");
-        return (lostContainer ? tasks.stream() : Stream.of(task))
-                .filter(other -> other.serviceId().equals(task.serviceId())
-                        && other.slotKey().equals(task.slotKey()))
+        return (lostContainer ? slot.stream() : Stream.of(task))
                 .map(other -> stopped.tasks().get(other.id()))
                 .filter(Objects::nonNull)
                 .max(Long::compare)
                 .orElse(null);
     }
 
-    private static boolean isLast(SwarmTask task, List<SwarmTask> tasks) {
-        return tasks.stream()
+    private static boolean isLast(SwarmTask task, List<SwarmTask> slot) {
+        return slot.stream()
                 .filter(other -> !isDelayed(other))
-                .filter(other -> other.serviceId().equals(task.serviceId())
-                        && other.slotKey().equals(task.slotKey()))
                 .noneMatch(other -> other.isWanted() || other.at().isAfter(task.at()));
     }
 

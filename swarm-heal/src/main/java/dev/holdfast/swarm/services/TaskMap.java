@@ -77,23 +77,21 @@ public record TaskMap(
                 .filter(SwarmTask::isRunning)
                 .forEach(task -> nodes.computeIfAbsent(task.serviceId(), _ -> new TreeSet<>())
                         .add(task.nodeId()));
+        var tasksOf = SwarmTask.byService(tasks);
         List<Placement> placements = services.stream()
                 .filter(SwarmService::wantsTasks)
                 .map(service -> new Placement(
                         service.id(),
                         service.name(),
                         nodes.getOrDefault(service.id(), Set.of()),
-                        startingNodes(service, tasks),
+                        startingNodes(tasksOf.apply(service)),
                         service.oneShot()))
                 .toList();
         return new TaskMap(nodeId, placements, addresses, drained, eligible, unavailable);
     }
 
     /** A service that has just failed may never get further, so its start is no reason to force. */
-    private static Set<String> startingNodes(SwarmService service, List<SwarmTask> tasks) {
-        List<SwarmTask> own = tasks.stream()
-                .filter(task -> task.serviceId().equals(service.id()))
-                .toList();
+    private static Set<String> startingNodes(List<SwarmTask> own) {
         Instant latest =
                 own.stream().map(SwarmTask::at).reduce(Instant.EPOCH, BinaryOperator.maxBy(Instant::compareTo));
         return own.stream().anyMatch(task -> task.hasFailedSince(latest.minus(RECENT_FAILURE)))

@@ -102,9 +102,9 @@ final class Cluster implements AutoCloseable {
 
     /** {@return one look at that engine} */
     SwarmSnapshot poll(int number) {
-        try (DockerSwarmGateway gateway = new DockerSwarmGateway(engine(number).uri())) {
-            return SwarmClassifier.classify(gateway.observe(), System.nanoTime());
-        }
+        DockerSwarmGateway gateway =
+                new DockerSwarmGateway(new EngineClient(engine(number).uri()));
+        return SwarmClassifier.classify(gateway.observe(), System.nanoTime());
     }
 
     @Override

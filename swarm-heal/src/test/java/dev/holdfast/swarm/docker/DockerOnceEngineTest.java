@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,14 +29,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Against an engine made of canned answers, over loopback. */
 class DockerOnceEngineTest {
-    private static final String OF_NODE = "{\"node\":[\"n1\"]}";
+    private static final String OF_NODE = "{\"node\":[\"n1\"],\"service\":[\"db\",\"log\",\"web\"]}";
+
+    /** A filter must not name the removed service. */
+    private static final Set<String> WATCHED = Set.of("web", "log", "removed");
 
     /** Answers by path, or by path and filter. What is not here is refused as by an engine without a leader. */
     private final Map<String, String> answers = new TreeMap<>(Map.of(
             "/services",
             """
             [{"ID":"db","Spec":{"Name":"db","Labels":{"holdfast.once":"True"}}},
-             {"ID":"web","Spec":{"Name":"web","Labels":{"holdfast.once":"false"}}}]
+             {"ID":"web","Spec":{"Name":"web","Labels":{"holdfast.once":"false"}}}, {"ID":"log"}]
             """,
             "/swarm",
             "{\"Spec\":{\"Dispatcher\":{\"HeartbeatPeriod\":5000000000}}}",
@@ -87,20 +91,20 @@ class DockerOnceEngineTest {
         });
         server.start();
         engine = new DockerOnceEngine(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()),
+                new EngineClient(
+                        URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())),
                 () -> "n1",
                 StaleLeaderDetector.unchecked());
     }
 
     @AfterEach
     void stop() {
-        engine.close();
         server.stop(0);
     }
 
     @Test
     void onlyATaskWhosePlaceIsTakenIsReplaced() {
-        assertThat(engine.ask("n1"))
+        assertThat(engine.ask("n1", WATCHED))
                 .isEqualTo(new TaskAssignments(
                         "ready",
                         List.of("new"),
@@ -115,23 +119,34 @@ class DockerOnceEngineTest {
         String task = """
                 {"ID":"%s","ServiceID":"log","DesiredState":"running","Status":{"State":"running"}}""";
         answers.put("/tasks{\"service\":[\"log\"]}", "[" + task.formatted("a") + "]");
-        assertThat(engine.ask("n1")).isNotNull().returns(List.of("old", "everywhere"), TaskAssignments::replaced);
+        assertThat(engine.ask("n1", WATCHED))
+                .isNotNull()
+                .returns(List.of("old", "everywhere"), TaskAssignments::replaced);
         answers.put("/tasks{\"service\":[\"log\"]}", "[" + task.formatted("a") + "," + task.formatted("b") + "]");
-        assertThat(engine.ask("n1")).isNotNull().returns(List.of("old"), TaskAssignments::replaced);
+        assertThat(engine.ask("n1", WATCHED)).isNotNull().returns(List.of("old"), TaskAssignments::replaced);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100000, 1", "1, 5000000"})
+    void aHugeLabelOnANodeIsNotTakenForASilentLeader(int nameLength, int valueLength) {
+        answers.put("/nodes", """
+                [{"ID":"w1","Description":{"Engine":{"Labels":{"%s":"%s"}}}}]
+                """.formatted("n".repeat(nameLength), "v".repeat(valueLength)));
+        assertThat(engine.ask("n1", WATCHED)).isNotNull().returns(true, TaskAssignments::isReady);
     }
 
     @Test
     void withoutALeaderThereIsNoWord() {
         answers.remove("/nodes/n1");
-        assertThat(engine.ask("n1")).isNull();
+        assertThat(engine.ask("n1", WATCHED)).isNull();
         answers.clear();
-        assertThat(engine.ask("n1")).isNull();
+        assertThat(engine.ask("n1", WATCHED)).isNull();
     }
 
     @Test
     void aNodeThatWasRemovedIsLost() {
         answers.put("/nodes/n1", "");
-        assertThat(engine.ask("n1")).isNotNull().returns(true, TaskAssignments::isLost);
+        assertThat(engine.ask("n1", WATCHED)).isNotNull().returns(true, TaskAssignments::isLost);
     }
 
     @Test
@@ -153,12 +168,12 @@ class DockerOnceEngineTest {
     @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void anEngineThatHangsAtItsSocketIsNotWaitedForWithoutEnd(@TempDir Path directory) throws IOException {
         Path socket = directory.resolve("docker.sock");
-        try (ServerSocketChannel hanging = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
-                DockerOnceEngine asked = new DockerOnceEngine(
-                        URI.create("unix://" + socket), () -> "n1", StaleLeaderDetector.unchecked())) {
+        try (ServerSocketChannel hanging = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            DockerOnceEngine asked = new DockerOnceEngine(
+                    new EngineClient(URI.create("unix://" + socket)), () -> "n1", StaleLeaderDetector.unchecked());
             hanging.bind(UnixDomainSocketAddress.of(socket));
             assertThat(asked.tasks()).isNull();
-            assertThat(asked.ask("n1")).isNull();
+            assertThat(asked.ask("n1", WATCHED)).isNull();
             assertThat(asked.managers()).isEmpty();
         }
     }
@@ -197,18 +212,18 @@ class DockerOnceEngineTest {
     }
 
     @Test
-    void aHistoryThatIsTooLongToReadIsNotTakenForASilentLeader() {
-        answers.put("/tasks" + OF_NODE, "[" + "[],".repeat(400_000) + "[]]");
+    void theTasksOfOtherServicesAreNotListed() {
+        answers.remove("/tasks" + OF_NODE);
         answers.put(
-                "/tasks{\"desired-state\":[\"ready\",\"running\"],\"node\":[\"n1\"]}",
-                "[{\"ID\":\"page\",\"ServiceID\":\"web\",\"DesiredState\":\"running\"}]");
-        answers.put("/tasks{\"node\":[\"n1\"],\"service\":[\"db\"]}", """
-                [{"ID":"new","ServiceID":"db","Slot":1,"DesiredState":"running","Status":{"State":"running"}},
-                 {"ID":"old","ServiceID":"db","Slot":2,"DesiredState":"shutdown","Status":{"State":"running"}}]
-                """);
-        assertThat(engine.ask("n1")).isNotNull().satisfies(answer -> {
-            assertThat(answer.wanted()).containsExactly("page", "new");
-            assertThat(answer.replaced()).containsExactly("old");
-        });
+                "/tasks{\"node\":[\"n1\"],\"service\":[\"db\"]}", "[{\"ID\":\"new\",\"DesiredState\":\"running\"}]");
+        assertThat(engine.ask("n1", Set.of())).isNotNull().returns(List.of("new"), TaskAssignments::wanted);
+        answers.put("/services", "[]");
+        assertThat(engine.ask("n1", Set.of())).isNotNull().returns(List.of(), TaskAssignments::wanted);
+    }
+
+    @Test
+    void aNodeInAStateOfANewerEngineIsNotLost() {
+        answers.put("/nodes/n1", "{\"Status\":{\"State\":\"dozing\"}}");
+        assertThat(engine.ask("n1", WATCHED)).isNotNull().returns(false, TaskAssignments::isLost);
     }
 }

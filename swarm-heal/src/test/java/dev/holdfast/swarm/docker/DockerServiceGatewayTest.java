@@ -2,12 +2,17 @@ package dev.holdfast.swarm.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.github.dockerjava.api.command.InspectContainerResponse;
 import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.docker.EngineJson.EngineService;
+import dev.holdfast.swarm.docker.EngineJson.EngineTask;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,7 +44,7 @@ class DockerServiceGatewayTest {
                 {"Mode":{"%s":{}},"TaskTemplate":{"RestartPolicy":{%s},
                  "ContainerSpec":{"Mounts":[{%s}]},"Placement":{"Constraints":["%s"]}}}
                 """.formatted(mode, restart, mount, constraint);
-        assertThat(RestartRisk.riskOf(DockerApi.JSON.readTree(spec))).containsPattern(risk);
+        assertThat(RestartRisk.riskOf(withSpec(spec))).containsPattern(risk);
     }
 
     @ParameterizedTest
@@ -58,7 +63,7 @@ class DockerServiceGatewayTest {
                 {"Name":"/dns","State":{"Status":"running"},"HostConfig":{"RestartPolicy":{"Name":"%s"},"NetworkMode":"%s"},
                  "NetworkSettings":{"Networks":{"n":{"NetworkID":"%s"}}}}
                 """.formatted(policy, mode, network);
-        assertThat(RestartRisk.riskOfStandalone(DockerApi.JSON.readTree(container)))
+        assertThat(RestartRisk.riskOfStandalone(EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
                 .containsPattern(returns ? "^$" : "container dns,");
     }
 
@@ -78,7 +83,7 @@ class DockerServiceGatewayTest {
                 {"Name":"/db","RestartCount":3,"State":{"Status":"exited","ExitCode":%d},
                  "HostConfig":{"RestartPolicy":{"Name":"%s","MaximumRetryCount":%d}}}
                 """.formatted(code, policy, tries);
-        assertThat(RestartRisk.riskOfStandalone(DockerApi.JSON.readTree(container)))
+        assertThat(RestartRisk.riskOfStandalone(EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
                 .containsPattern(starts ? "start the stopped container db;" : "^$");
     }
 
@@ -111,7 +116,7 @@ class DockerServiceGatewayTest {
         String spec = """
                 {"Name":"db","TaskTemplate":{"ContainerSpec":{"StopGracePeriod":%d}}}
                 """.formatted(graceNanos);
-        assertThat(RestartRisk.riskOfKill(DockerApi.JSON.readTree(spec))).containsPattern(risk);
+        assertThat(RestartRisk.riskOfKill(withSpec(spec))).containsPattern(risk);
     }
 
     @Test
@@ -119,7 +124,7 @@ class DockerServiceGatewayTest {
         String service = """
                 {"Spec":{"TaskTemplate":{"ContainerSpec":{"Labels":{"holdfast.once":"true"}}}}}
                 """;
-        assertThat(DockerServiceGateway.service(DockerApi.JSON.readTree(service))
+        assertThat(DockerServiceGateway.service(EngineJson.JSON.readValue(service, EngineService.class))
                         .once())
                 .isTrue();
     }
@@ -136,15 +141,18 @@ class DockerServiceGatewayTest {
             {"pids_stats":{"current":5000,"limit":18446744073709551615}}                                      | true
             """)
     void aContainerIsAskedOnlyWithinItsLimits(String stats, boolean room) throws Exception {
-        assertThat(DockerServiceGateway.hasRoom(DockerApi.JSON.readTree(stats))).isEqualTo(room);
+        assertThat(DockerServiceGateway.hasRoom(EngineJson.JSON.readTree(stats)))
+                .isEqualTo(room);
     }
 
     /** As Docker 20.10.24 listed them after a force. */
     @Test
     void anOldTaskThatIsReportedAgainStaysOlderThanItsReplacement() throws Exception {
-        List<SwarmTask> tasks = DockerServiceGateway.inOrder(DockerApi.JSON.readTree("""
+        EngineTask[] listed = EngineJson.JSON.readValue("""
                 [{"ID":"old","Slot":1,"CreatedAt":"2026-12-26T04:06:34Z","Status":{"Timestamp":"2026-12-26T04:07:51.3819Z"}},
-                 {"ID":"new","Slot":1,"CreatedAt":"2026-12-26T04:06:35Z","Status":{"Timestamp":"2026-12-26T04:07:51.3816Z"}}]"""));
+                 {"ID":"new","Slot":1,"CreatedAt":"2026-12-26T04:06:35Z","Status":{"Timestamp":"2026-12-26T04:07:51.3816Z"}}]""", EngineTask[].class);
+        List<SwarmTask> tasks = DockerServiceGateway.inOrder(
+                Stream.of(listed).map(DockerServiceGateway::task).toList());
         assertThat(tasks.stream().sorted(Comparator.comparing(SwarmTask::at)))
                 .extracting(SwarmTask::id)
                 .containsExactly("old", "new");
@@ -165,7 +173,7 @@ class DockerServiceGatewayTest {
                  "Containers":{"c1":{"Name":"proxy","EndpointID":"e1"},"lb-net":{"EndpointID":"e3"},"task":{"EndpointID":"e4"}},
                  "Services":{"":{"Tasks":[{"EndpointID":"%s"}]}}}
                 """.formatted(driver, announced);
-        assertThat(StandaloneContainers.droppedOff(DockerApi.JSON.readTree(network), Set.of("c1")))
+        assertThat(StandaloneContainers.droppedOff(EngineJson.JSON.readTree(network), Set.of("c1")))
                 .hasSize(dropped)
                 .allMatch(check -> !check.good() && check.text().contains("docker restart proxy"));
     }
@@ -188,14 +196,19 @@ class DockerServiceGatewayTest {
             false | ''      | "Type":"bind","Source":"/dev/dri"
             false | ''      | "Type":"bind","Source":"/etc/localtime"
             false | ''      | "Type":"tmpfs"
+            true  | ''      | "Type":"future","Source":"db"
             false | ''      | "Type":"cluster","Source":"db"
             """)
     void whichMountsHoldDataOfOneHost(boolean local, String label, String mount) throws Exception {
         String service = """
                 {"Spec":{"Labels":{"holdfast.data":"%s"},"TaskTemplate":{"ContainerSpec":{"Mounts":[{%s}]}}}}
                 """.formatted(label, mount);
-        assertThat(DockerServiceGateway.service(DockerApi.JSON.readTree(service))
+        assertThat(DockerServiceGateway.service(EngineJson.JSON.readValue(service, EngineService.class))
                         .localData())
                 .isEqualTo(local);
+    }
+
+    private static EngineService withSpec(String spec) throws IOException {
+        return EngineJson.JSON.readValue("{\"Spec\":" + spec + "}", EngineService.class);
     }
 }

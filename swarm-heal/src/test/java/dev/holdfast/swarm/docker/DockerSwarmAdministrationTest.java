@@ -40,12 +40,12 @@ class DockerSwarmAdministrationTest {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.start();
         URI uri = URI.create("tcp://127.0.0.1:" + server.getAddress().getPort());
-        administration = new DockerSwarmAdministration(uri, new DockerSwarmGateway(uri), StateFolder.in(state));
+        administration = new DockerSwarmAdministration(
+                new EngineClient(uri), new DockerSwarmGateway(new EngineClient(uri)), StateFolder.in(state));
     }
 
     @AfterEach
     void stop() {
-        administration.close();
         server.stop(0);
     }
 
@@ -94,10 +94,9 @@ class DockerSwarmAdministrationTest {
                 200,
                 "{\"Version\":{\"Index\":17},\"Spec\":{\"Name\":\"web\",\"TaskTemplate\":{\"ForceUpdate\":2},\"UpdateConfig\":{\"Delay\":5}}}");
         answer("/services/s1/update", 200, "{\"Warnings\":null}");
-        try (var services = new DockerServiceGateway(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()))) {
-            assertThat(services.refresh("s1")).isEqualTo(new ApiReply.Ok<>("done"));
-        }
+        var services = new DockerServiceGateway(new EngineClient(
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
+        assertThat(services.refresh("s1")).isEqualTo(new ApiReply.Ok<>("done"));
         assertThat(requests.getLast())
                 .isEqualTo(
                         "POST /services/s1/update?version=17&registryAuthFrom=spec {\"Name\":\"web\",\"TaskTemplate\":{\"ForceUpdate\":3},\"UpdateConfig\":{\"Delay\":5}}");
@@ -156,8 +155,8 @@ class DockerSwarmAdministrationTest {
     void onlyAddressesThatStillFitAreRepeated(
             String listen, String advertise, String dataPath, String newListen, String newDataPath) {
         var body = new NodeAddresses(listen, advertise, dataPath).request(InetAddress.ofLiteral("10.0.0.1"), 2377);
-        assertThat(DockerApi.text(body, "ListenAddr")).isEqualTo(newListen);
-        assertThat(DockerApi.text(body, "DataPathAddr")).isEqualTo(newDataPath);
+        assertThat(EngineJson.text(body, "ListenAddr")).isEqualTo(newListen);
+        assertThat(EngineJson.text(body, "DataPathAddr")).isEqualTo(newDataPath);
     }
 
     /** The transport repeats what was answered with 503, a second later, unless it can't. */
@@ -184,11 +183,12 @@ class DockerSwarmAdministrationTest {
             exchange.sendResponseHeaders(204, -1);
             exchange.close();
         });
-        try (var api = new DockerApi(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()), DockerApi.READ_TIMEOUT)) {
-            api.command("POST", "/containers/c1/start", null);
-            api.postForText("/exec/e1/start", DockerApi.JSON.createObjectNode());
-        }
+        var api = new DockerApi(
+                new EngineClient(
+                        URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())),
+                DockerApi.READ_TIMEOUT);
+        api.command("POST", "/containers/c1/start", null);
+        api.postForText("/exec/e1/start", EngineJson.JSON.createObjectNode());
         assertThat(chunked).containsExactly(false, true);
     }
 
@@ -269,9 +269,8 @@ class DockerSwarmAdministrationTest {
                 {"Spec":{"Mode":{"Global":{}},"TaskTemplate":{"ContainerSpec":
                  {"Image":"shop/db:7@sha256:ab","Mounts":[{"Source":"d","Target":"/named"}]}}}}""");
         answer("/images/shop/db:7@sha256:ab/json", status, "{\"Config\":{\"Volumes\":" + volumes + "}}");
-        try (var gateway = new DockerServiceGateway(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()))) {
-            assertThat(gateway.dataRisk("s1").text()).containsPattern(risk);
-        }
+        var gateway = new DockerServiceGateway(new EngineClient(
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
+        assertThat(gateway.dataRisk("s1").text()).containsPattern(risk);
     }
 }

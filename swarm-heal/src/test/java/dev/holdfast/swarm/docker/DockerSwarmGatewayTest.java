@@ -58,13 +58,12 @@ class DockerSwarmGatewayTest {
     void start() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.start();
-        gateway = new DockerSwarmGateway(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()));
+        gateway = new DockerSwarmGateway(new EngineClient(
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
     }
 
     @AfterEach
     void stop() {
-        gateway.close();
         server.stop(0);
     }
 
@@ -179,20 +178,20 @@ class DockerSwarmGatewayTest {
 
     @Test
     void anEngineThatAcceptsAndSaysNothingDoesNotAnswer() throws IOException {
-        try (ServerSocket mute = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
-                DockerSwarmGateway asked = new DockerSwarmGateway(
-                        URI.create("tcp://127.0.0.1:" + mute.getLocalPort()),
-                        Duration.ofMillis(300),
-                        StaleLeaderDetector.unchecked())) {
+        try (ServerSocket mute = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            DockerSwarmGateway asked = new DockerSwarmGateway(
+                    new EngineClient(URI.create("tcp://127.0.0.1:" + mute.getLocalPort())),
+                    Duration.ofMillis(300),
+                    StaleLeaderDetector.unchecked());
             assertThat(SwarmClassifier.classify(asked.observe(), 0).fault()).isEqualTo(ConnectionFault.NO_ANSWER);
         }
     }
 
     @Test
     void anEngineThatHangsUpIsNotRunningOrNotUnderstoodButNeverAState() throws Exception {
-        try (ServerSocket rude = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
-                DockerSwarmGateway asked =
-                        new DockerSwarmGateway(URI.create("tcp://127.0.0.1:" + rude.getLocalPort()))) {
+        try (ServerSocket rude = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            DockerSwarmGateway asked =
+                    new DockerSwarmGateway(new EngineClient(URI.create("tcp://127.0.0.1:" + rude.getLocalPort())));
             Thread.ofVirtual().start(() -> {
                 while (!rude.isClosed()) {
                     try {
@@ -214,11 +213,10 @@ class DockerSwarmGatewayTest {
 
     @Test
     void aMissingSocketIsNotRunning() {
-        try (DockerSwarmGateway asked =
-                new DockerSwarmGateway(URI.create("unix://" + directory.resolve("docker.sock")))) {
-            SwarmSnapshot snapshot = SwarmClassifier.classify(asked.observe(), 0);
-            assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
-        }
+        DockerSwarmGateway asked =
+                new DockerSwarmGateway(new EngineClient(URI.create("unix://" + directory.resolve("docker.sock"))));
+        SwarmSnapshot snapshot = SwarmClassifier.classify(asked.observe(), 0);
+        assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
     }
 
     @Test
@@ -227,10 +225,9 @@ class DockerSwarmGatewayTest {
         try (ServerSocketChannel dead = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             dead.bind(UnixDomainSocketAddress.of(socket));
         }
-        try (DockerSwarmGateway asked = new DockerSwarmGateway(URI.create("unix://" + socket))) {
-            SwarmSnapshot snapshot = SwarmClassifier.classify(asked.observe(), 0);
-            assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
-        }
+        DockerSwarmGateway asked = new DockerSwarmGateway(new EngineClient(URI.create("unix://" + socket)));
+        SwarmSnapshot snapshot = SwarmClassifier.classify(asked.observe(), 0);
+        assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
     }
 
     @Test

@@ -35,7 +35,7 @@ final class Engine implements AutoCloseable {
     }
 
     /** Starts one; the namespace must exist. Nothing of the host's own engine is touched. */
-    static Engine start(String namespace, Path directory) throws IOException {
+    static Engine start(String namespace, Path directory, String... options) throws IOException {
         Files.createDirectories(directory);
         Process process = new ProcessBuilder(
                         "nsenter",
@@ -44,8 +44,8 @@ final class Engine implements AutoCloseable {
                         "-m",
                         "sh",
                         "-c",
-                        "mount -t tmpfs tmpfs /run && exec dockerd --data-root %1$s/data --exec-root %1$s/exec -H unix://%1$s/docker.sock --pidfile %1$s/pid"
-                                .formatted(directory))
+                        "mount -t tmpfs tmpfs /run && exec dockerd --data-root %1$s/data --exec-root %1$s/exec -H unix://%1$s/docker.sock --pidfile %1$s/pid %2$s"
+                                .formatted(directory, String.join(" ", options)))
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();

@@ -30,6 +30,7 @@ import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.Peers.Heard;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.probe.ManagerProbe;
@@ -76,7 +77,6 @@ class KeepersRealEngineTest {
         @Override
         public void close() {
             healer.close();
-            keepers.close();
         }
     }
 
@@ -114,12 +114,13 @@ class KeepersRealEngineTest {
         LocalAddresses addresses = () -> Set.of(InetAddress.ofLiteral(Cluster.address(number)));
         // From the root namespace nobody here can be reached, and nothing is to be forced.
         ManagerProbe everybody = endpoint -> true;
-        DockerSwarmGateway gateway = new DockerSwarmGateway(engine.uri());
+        DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(engine.uri()));
         Keepers keepers = new Keepers(
                 managers,
                 config,
                 new KeeperDependencies(
-                        new DockerSwarmAdministration(engine.uri(), gateway, StateFolder.in(stateDir)),
+                        new DockerSwarmAdministration(
+                                new EngineClient(engine.uri()), gateway, StateFolder.in(stateDir)),
                         peers,
                         () -> lineage,
                         everybody,

@@ -16,6 +16,7 @@ import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.config.HealConfig;
@@ -25,6 +26,7 @@ import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.services.FakeServices;
 import dev.holdfast.swarm.services.ServiceWatcher;
@@ -120,12 +122,12 @@ class RealEngineTest {
     @Test
     @Tag("soak")
     void twoManagersOfWhichTheLeaderDiesAreHealed() throws Exception {
-        try (Engine survivor = Engine.start(left, directory.resolve("a"));
-                DockerSwarmGateway gateway = new DockerSwarmGateway(survivor.uri())) {
+        try (Engine survivor = Engine.start(left, directory.resolve("a"))) {
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(survivor.uri()));
             AtomicReference<SwarmSnapshot> seen = new AtomicReference<>();
             String network;
-            try (Engine leader = Engine.start(right, directory.resolve("b"));
-                    DockerSwarmGateway leaders = new DockerSwarmGateway(leader.uri())) {
+            try (Engine leader = Engine.start(right, directory.resolve("b"))) {
+                DockerSwarmGateway leaders = new DockerSwarmGateway(new EngineClient(leader.uri()));
                 awaitState(survivor, gateway, SwarmState.INACTIVE, seen);
                 awaitState(leader, leaders, SwarmState.INACTIVE, seen);
                 leader.docker("swarm", "init", "--advertise-addr", "10.99.0.2");
@@ -201,12 +203,76 @@ class RealEngineTest {
         }
     }
 
+    /** docker-java's model is wrong about some of these options, and lacks others. */
+    @Test
+    @Tag("soak")
+    void unusualOptionsAndHugeLabelsAreRead() throws Exception {
+        String huge = "--label=" + "n".repeat(60_000) + "=" + "v".repeat(60_000);
+        try (Engine engine = Engine.start(left, directory.resolve("a"), huge, "--node-generic-resource=gpu=a")) {
+            EngineClient client = new EngineClient(engine.uri());
+            DockerSwarmGateway gateway = new DockerSwarmGateway(client);
+            AtomicReference<SwarmSnapshot> seen = new AtomicReference<>();
+            awaitState(engine, gateway, SwarmState.INACTIVE, seen);
+            String image = directory.resolve("busybox.tar").toString();
+            Engine.run("tar", "-C", "/bin", "-cf", image, "busybox");
+            engine.docker("import", "--change=VOLUME /data", image, "localhost:9/box");
+            String box = " localhost:9/box /busybox sleep 999";
+            String create = "service create -d --no-resolve-image --stop-signal=KILL ";
+            for (String command : List.of(
+                    "swarm init --advertise-addr=10.99.0.1 --dispatcher-heartbeat=7s",
+                    "network create -d overlay --attachable --subnet=10.7.0.0/24 net",
+                    create
+                            + "--name=db --group=29 --generic-resource=gpu=1 --reserve-memory=8M --network=net -p 53:53/udp"
+                            + " --constraint=node.platform.os==linux --mount=type=tmpfs,dst=/t,tmpfs-size=5G"
+                            + " --container-label=holdfast.once=true " + huge + box,
+                    create + "--name=job --mode=replicated-job --mount=src=v,dst=/v" + box,
+                    "run -d --stop-signal=KILL --name=lone --restart=always --network=net --network-alias=other"
+                            + " --cap-add=CAP_CHOWN -v web:/w:ro,nocopy --log-driver=local " + huge + box)) {
+                engine.docker(command.split(" "));
+            }
+            awaitState(engine, gateway, SwarmState.HAS_LEADER, seen);
+            String node = seen.get().nodeId();
+            String db = engine.docker("service", "inspect", "--format={{.ID}}", "db");
+            DockerServiceGateway services = new DockerServiceGateway(client);
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(
+                            () -> assertThat(services.tasks().text()).containsPattern("state=running[^]]*=10.7.0."));
+
+            assertThat(services.services().text())
+                    .contains("replicas=" + SwarmService.JOB, "protocol=udp, port=53, ingress=true", "localData=true");
+            assertThat(DockerPlacements.read(client).text())
+                    .contains("node.platform.os=linux", "memoryBytes=8388608", "nodeIds=[" + node);
+            assertThat(services.dataRisk(db).text()).contains("/data, a volume of its image");
+            assertThat(services.standaloneRisk().text()).contains("stop the container lone");
+            assertThat(services.checkStandalone()).isEmpty();
+            assertThat(services.loadBalancers("10.99.0.1").text()).contains(db);
+            var administration = new DockerSwarmAdministration(client, gateway, StateFolder.in(directory));
+            assertThat(administration.attachments().text()).contains("lone", "other");
+            assertThat(administration.inventory().text()).contains("name=db", "name=net");
+            assertThat(DockerSwarmGateway.nodes(
+                                    new DockerApi(client, DockerApi.READ_TIMEOUT), DockerApi.filter("role", "manager"))
+                            .text())
+                    .contains("leader=true");
+            var once = new DockerOnceEngine(client, () -> node, StaleLeaderDetector.unchecked());
+            List<String> task =
+                    List.of(engine.docker("service", "ps", "-q", "--no-trunc", "-f", "desired-state=running", "db"));
+            await().untilAsserted(() -> assertThat(once.ask(node, Set.of(db, "removed")))
+                    .isNotNull()
+                    .returns(task, TaskAssignments::wanted)
+                    .returns(7_000L, TaskAssignments::heartbeatMillis));
+            String[] labels = {"service", "inspect", "--format={{.Spec.Labels}}", "db"};
+            String before = engine.docker(labels);
+            assertThat(services.refresh(db)).isInstanceOf(ApiReply.Ok.class);
+            assertThat(engine.docker(labels)).isEqualTo(before);
+        }
+    }
+
     /** A new CA would change both join tokens, and lock out the managers that are away. */
     @Test
     @Tag("soak")
     void aForceKeepsARotatedCaAndTheDataPathPort() throws Exception {
-        try (Engine engine = Engine.start(left, directory.resolve("a"));
-                DockerSwarmGateway gateway = new DockerSwarmGateway(engine.uri())) {
+        try (Engine engine = Engine.start(left, directory.resolve("a"))) {
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(engine.uri()));
             AtomicReference<SwarmSnapshot> seen = new AtomicReference<>();
             awaitState(engine, gateway, SwarmState.INACTIVE, seen);
             engine.docker("swarm", "init", "--advertise-addr=10.99.0.1", "--data-path-port=7777");
@@ -231,9 +297,9 @@ class RealEngineTest {
     @Tag("soak")
     void aNodeKeepsItsAddressesThroughAForceAndARejoin() throws Exception {
         try (Engine engine = Engine.start(left, directory.resolve("a"));
-                Engine other = Engine.start(right, directory.resolve("b"));
-                DockerSwarmGateway gateway = new DockerSwarmGateway(engine.uri());
-                DockerSwarmGateway others = new DockerSwarmGateway(other.uri())) {
+                Engine other = Engine.start(right, directory.resolve("b"))) {
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(engine.uri()));
+            DockerSwarmGateway others = new DockerSwarmGateway(new EngineClient(other.uri()));
             awaitState(engine, gateway, SwarmState.INACTIVE, new AtomicReference<>());
             awaitState(other, others, SwarmState.INACTIVE, new AtomicReference<>());
             // Only the loopback address is local both for the engine and for this test.
@@ -253,13 +319,12 @@ class RealEngineTest {
             other.docker("swarm", "init", "--advertise-addr", "10.99.0.2");
             Secret token = new Secret(other.docker("swarm", "join-token", "-q", "manager"));
             StateFolder state = StateFolder.in(directory.resolve("state"));
-            try (var before = new DockerSwarmAdministration(engine.uri(), gateway, state);
-                    var restarted = new DockerSwarmAdministration(engine.uri(), gateway, state)) {
-                assertThat(before.leave()).isInstanceOf(ApiReply.Ok.class);
-                assertThat(restarted.join(
-                                new JoinRequest(token, List.of(new Endpoint("10.99.0.2", 2377)), own, 2377, null)))
-                        .isInstanceOf(ApiReply.Ok.class);
-            }
+            var before = new DockerSwarmAdministration(new EngineClient(engine.uri()), gateway, state);
+            var restarted = new DockerSwarmAdministration(new EngineClient(engine.uri()), gateway, state);
+            assertThat(before.leave()).isInstanceOf(ApiReply.Ok.class);
+            assertThat(restarted.join(
+                            new JoinRequest(token, List.of(new Endpoint("10.99.0.2", 2377)), own, 2377, null)))
+                    .isInstanceOf(ApiReply.Ok.class);
             assertThat(gateway.nodeAddresses()).contains(given);
         }
     }
@@ -267,8 +332,8 @@ class RealEngineTest {
     @Test
     void aSocketThatMayNotBeUsedIsNamed() throws Exception {
         assumeTrue(canDropPrivileges(), "needs setpriv");
-        try (Engine engine = Engine.start(left, directory.resolve("a"));
-                DockerSwarmGateway gateway = new DockerSwarmGateway(engine.uri())) {
+        try (Engine engine = Engine.start(left, directory.resolve("a"))) {
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(engine.uri()));
             awaitState(engine, gateway, SwarmState.INACTIVE, new AtomicReference<>());
             // Root without the right to pass over file modes, at a socket of another owner.
             Engine.run("chown", "65534:65534", engine.socket().toString());
@@ -301,10 +366,9 @@ class RealEngineTest {
         private Poll() {}
 
         public static void main(String[] arguments) {
-            try (DockerSwarmGateway gateway = new DockerSwarmGateway(URI.create(arguments[0]))) {
-                SwarmSnapshot seen = SwarmClassifier.classify(gateway.observe(), 0);
-                System.out.println(seen.state() + " " + seen.fault() + " " + seen.detail());
-            }
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(URI.create(arguments[0])));
+            SwarmSnapshot seen = SwarmClassifier.classify(gateway.observe(), 0);
+            System.out.println(seen.state() + " " + seen.fault() + " " + seen.detail());
         }
     }
 

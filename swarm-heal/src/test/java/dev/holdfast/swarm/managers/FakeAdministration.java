@@ -81,7 +81,4 @@ final class FakeAdministration implements SwarmAdministration {
     public ApiReply<String> removeNode(String nodeId) {
         return called("remove " + nodeId);
     }
-
-    @Override
-    public void close() {}
 }

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -461,7 +462,7 @@ class OnceKeeperTest {
         }
 
         @Override
-        public @Nullable TaskAssignments ask(String nodeId) {
+        public @Nullable TaskAssignments ask(String nodeId, Set<String> serviceIds) {
             askedOwnEngine++;
             return isManager && hasLeader
                     ? new TaskAssignments(
@@ -480,9 +481,6 @@ class OnceKeeperTest {
                     ? List.of()
                     : raftMembers.stream().map(name -> new Endpoint(name, 2377)).toList();
         }
-
-        @Override
-        public void close() {}
     }
 
     private final class Managers implements Peers {

@@ -350,7 +350,7 @@ final class OnceWorld {
         }
 
         @Override
-        public @Nullable TaskAssignments ask(String nodeId) {
+        public @Nullable TaskAssignments ask(String nodeId, Set<String> serviceIds) {
             boolean deposed = has(Fault.WITH_OLD_LEADER) && now < oldLeaderUntil;
             if (!deposed && !reachesLeader()) {
                 pass(3_000);
@@ -383,9 +383,6 @@ final class OnceWorld {
         public List<Endpoint> managers() {
             return List.of();
         }
-
-        @Override
-        public void close() {}
 
         /** Its guard lives on when the agent is killed. */
         private final class FakeFreezer implements Freezer {
