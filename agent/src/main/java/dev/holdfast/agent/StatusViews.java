@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.ClusterProblems;
+import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.status.StatusJson;
 import dev.holdfast.agent.text.Printable;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The views of the status that commands and pages read: of this agent alone, or together with the other agents. */
 final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
@@ -68,8 +70,19 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     @Override
     public Optional<ObjectNode> all() {
         return snapshot()
-                .map(status -> ClusterProblems.addTo(
-                        collector.gather(json(status), status.peers().peers()), Instant.now()));
+                .map(status -> ClusterProblems.addTo(collector.gather(json(status), others(status)), Instant.now()));
+    }
+
+    /** The known agents, and the hosts that only the priorities name. */
+    private List<PeersStatus.Peer> others(AgentStatus status) {
+        List<PeersStatus.Peer> known = status.peers().peers();
+        Stream<PeersStatus.Peer> unknown = config.get().vrrp().nodes().stream()
+                .filter(name -> status.peers().on()
+                        && !name.equals(status.node())
+                        && known.stream().map(PeersStatus.Peer::name).noneMatch(name::equals))
+                .sorted()
+                .map(name -> new PeersStatus.Peer(name, "", false, false, Optional.empty(), false, "", "never heard"));
+        return Stream.concat(known.stream(), unknown).toList();
     }
 
     /** Answers another agent. */

@@ -293,7 +293,7 @@ class PeersHealTest {
         Rig rig = new Rig(stateDir);
         rig.agentOnly.add("m2");
         rig.told = _ -> report(SwarmState.HAS_LEADER, before);
-        rig.engine = () -> hasLeader(3, 3, 50);
+        rig.engine = () -> hasLeader(3, 2, 50);
         rig.runSeconds(30);
         rig.engine = () -> Swarms.noLeader(3);
         rig.told = _ -> report(SwarmState.DOCKER_DOWN, now);
@@ -304,14 +304,14 @@ class PeersHealTest {
 
     private static AgentReport report(SwarmState state, long epoch) {
         return new AgentReport(
-                "agent2",
+                "m2",
                 false,
                 state,
                 0,
                 "m2",
                 "at",
                 "cluster1",
-                state == SwarmState.HAS_LEADER ? "m3" : "",
+                state == SwarmState.HAS_LEADER ? "m2" : "",
                 new StateVersion(epoch, 50),
                 true,
                 false,

@@ -146,10 +146,10 @@ class SwarmSimulationTest {
 
     /** The two faults that this simulation was built for: two MASTERs, and a Swarm network that fails alone. */
     @ParameterizedTest
-    @CsvSource({"24, TWO_FORCES", "279, LIVING_QUORUM"})
-    void aHealerThatDoesNotAskTheOthersIsFound(long seed, Kind kind) {
+    @CsvSource({"24, 1, TWO_FORCES", "279, 0, LIVING_QUORUM"})
+    void aHealerThatDoesNotAskTheOthersIsFound(long seed, int channel, Kind kind) {
         assertThat(play(
-                        Scenario.parse(Scenarios.of(seed, false).toString().replace("channel=0", "channel=1")),
+                        Scenario.parse(Scenarios.of(seed, false).toString().replace("channel=0", "channel=" + channel)),
                         HealerOnHost.uninformed(Duration.ofSeconds(PATIENCE))))
                 .extracting(Harm::kind)
                 .isEqualTo(kind);

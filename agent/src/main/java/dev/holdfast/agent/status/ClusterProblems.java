@@ -185,7 +185,7 @@ public final class ClusterProblems {
                 host,
                 host + " is " + notResponding(agent, now) + ": " + whySilent(agent),
                 address.isEmpty()
-                        ? "sudo holdfast doctor   # on that host" + forget
+                        ? "sudo holdfast doctor   # on that host; if it is gone for good, remove it from priorities"
                         : "ssh " + address + " sudo holdfast doctor" + forget));
     }
 
