@@ -104,6 +104,7 @@ public final class Agent {
     private final Trackers trackers;
     private final VrrpEngineApi engine;
     private final SwarmSupervisor swarm;
+    private final ClusterHost cluster;
     private final PeerChannelWiring peers;
     private final LatestSwarmSnapshot swarmPolls =
             new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::isInDoubt);
@@ -145,7 +146,8 @@ public final class Agent {
         this.engine = engines.apply(transitions);
         this.swarm = new SwarmSupervisor(
                 stateDir, mastership, new HealEventForwarder(swarmPolls, timeline), this::otherAgents, this::rivals);
-        this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::answer, stateDir);
+        this.cluster = new ClusterHost(engine, config, () -> Path.of(configuration.file()), swarm::healer, stateDir);
+        this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::answer, cluster);
     }
 
     /**
@@ -207,7 +209,7 @@ public final class Agent {
         if (rehearsesFirst) {
             engine.rehearse(REHEARSALS_UNTIL_COMPILED);
         }
-        await(engine.apply(config.vrrp().engineSpec(), config.vrrp().trackedInstances()), START_TIMEOUT);
+        cluster.apply(config, START_TIMEOUT);
         applied = true;
         if (!rehearsesFirst) {
             // Runs in parallel with the rest of the start, which takes longer.
@@ -318,7 +320,7 @@ public final class Agent {
         // Removed instances still run their stop hooks, new ones already have theirs.
         notifier.addHooks(NotifyHooks.bySubject(next));
         try {
-            await(engine.apply(next.vrrp().engineSpec(), next.vrrp().trackedInstances()), ENGINE_TIMEOUT);
+            cluster.apply(next, ENGINE_TIMEOUT);
         } catch (IllegalArgumentException | EngineException e) {
             notifier.replaceHooks(NotifyHooks.bySubject(config));
             return refuseReload(e);
@@ -372,6 +374,7 @@ public final class Agent {
         // An agent that is stopping must not force a Swarm.
         swarm.close();
         peers.close();
+        cluster.stop();
         try {
             await(engine.leave(HANDOVER_TIMEOUT), HANDOVER_TIMEOUT.plus(ENGINE_TIMEOUT));
         } catch (EngineException e) {
@@ -441,7 +444,7 @@ public final class Agent {
                 .toList();
     }
 
-    private static InetAddress onLink(IpAddress address, String interfaceName) {
+    static InetAddress onLink(IpAddress address, String interfaceName) {
         InetAddress plain = address.toInetAddress();
         return plain instanceof Inet6Address && plain.isLinkLocalAddress()
                 ? InetAddress.ofLiteral(address + "%" + interfaceName)

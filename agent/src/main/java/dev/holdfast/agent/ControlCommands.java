@@ -55,6 +55,24 @@ final class ControlCommands {
         commands.put("probe", _ -> probes.measure(required(views.all()), peers.peers()));
         commands.put("whatif", request -> whatIf(request.path("lose").asText(), views, config.get(), swarm));
         commands.put("handover", new HandoverHandler(engine::handOver, peers::announceHandOver)::handle);
+        commands.put(
+                "forget",
+                request -> JsonNodeFactory.instance
+                        .objectNode()
+                        .put(
+                                "confirmed",
+                                peers.membership()
+                                        .forget(
+                                                request.path("host").asText(),
+                                                request.path("force").asBoolean()))
+                        .put("fixed", !config.get().peers().agents().isEmpty()));
+        commands.put("sign", _ -> {
+            if (config.get().peers().signAdverts() == HoldfastConfig.SignAdverts.NEVER) {
+                throw new ControlException("the configuration says peers.sign-adverts = never");
+            }
+            peers.membership().sign();
+            return JsonNodeFactory.instance.objectNode();
+        });
         commands.put("reload", _ -> toJson(reload.get()));
         return commands;
     }

@@ -2,12 +2,14 @@ package dev.holdfast.agent;
 
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.InstanceConfig;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.peers.ClusterAdverts;
+import dev.holdfast.agent.peers.Membership;
 import dev.holdfast.agent.peers.OwnReport;
 import dev.holdfast.agent.peers.PeerMessenger;
 import dev.holdfast.agent.peers.PeerRequestRouter;
 import dev.holdfast.agent.peers.SwarmAddresses;
 import dev.holdfast.agent.status.PeersStatus;
-import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.host.LocalAddresses;
@@ -20,17 +22,12 @@ import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
-import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Connects the channel between agents to this agent's state and configuration. */
 final class PeerChannelWiring implements AutoCloseable {
@@ -38,6 +35,7 @@ final class PeerChannelWiring implements AutoCloseable {
     private final BooleanSupplier master;
     private final Supplier<Optional<SwarmHealer>> healer;
     private final PeerMessenger messenger;
+    private final Membership membership;
     private volatile String node = "";
 
     /**
@@ -46,13 +44,14 @@ final class PeerChannelWiring implements AutoCloseable {
      * @param master whether this host is MASTER of anything
      * @param healer empty while the Swarm is not watched
      * @param managers answers requests about the managers of the Swarm
-     * @param stateDir where the channel stores the pinned agent keys
+     * @param host has the member list and the agents' keys
      */
     PeerChannelWiring(
             BooleanSupplier master,
             Supplier<Optional<SwarmHealer>> healer,
             PeerRequestHandler managers,
-            Path stateDir) {
+            ClusterHost host) {
+        this.membership = host.membership();
         this.master = master;
         this.healer = healer;
         // An agent that does not watch the Swarm can't make promises.
@@ -70,7 +69,9 @@ final class PeerChannelWiring implements AutoCloseable {
                 this::report,
                 LocalAddresses.ofThisHost()::current,
                 () -> nodes.of(status(), poll()),
-                new PinnedAgentKeys(stateDir.resolve("agent-keys")));
+                host.keys(),
+                membership,
+                host);
     }
 
     /** Applies the configuration to the channel. */
@@ -78,7 +79,7 @@ final class PeerChannelWiring implements AutoCloseable {
         node = config.node();
         List<InstanceSpec> specs =
                 config.vrrp().instances().stream().map(InstanceConfig::spec).toList();
-        messenger.apply(config.node(), config.peers(), unicastPeers(specs), virtualAddresses(specs));
+        messenger.apply(config.node(), config.peers(), unicastPeers(specs), ClusterAdverts.virtualAddresses(specs));
     }
 
     /** The other agents, for healing. */
@@ -122,12 +123,13 @@ final class PeerChannelWiring implements AutoCloseable {
                 .toList();
     }
 
-    private static Set<InetAddress> virtualAddresses(List<InstanceSpec> specs) {
-        return specs.stream()
-                .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
-                .map(VipAddress::address)
-                .map(IpAddress::toInetAddress)
-                .collect(Collectors.toSet());
+    /** The member list, for the commands that change it. */
+    Membership membership() throws ControlException {
+        if (messenger.isOff()) {
+            throw new ControlException(
+                    "no-secret: this host has no list of members; run holdfast token on one host, and holdfast join on the others");
+        }
+        return membership;
     }
 
     @Override

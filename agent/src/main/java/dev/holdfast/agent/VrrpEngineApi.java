@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** What the agent needs of {@link VrrpEngine}. It is an interface, so that tests can run without a kernel. */
 interface VrrpEngineApi {
@@ -49,9 +50,9 @@ interface VrrpEngineApi {
      * @throws IllegalArgumentException if the engine refuses the request as invalid
      * @throws EngineException if it fails or takes too long
      */
-    static void await(CompletableFuture<Void> done, Duration timeout) {
+    static <T extends @Nullable Object> T await(CompletableFuture<T> done, Duration timeout) {
         try {
-            done.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return done.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw switch (e.getCause()) {
                 case EngineException known -> known;

@@ -39,45 +39,20 @@ class InitTest {
     }
 
     @Test
-    void theSameCommandOnEachHostMakesOneVirtualRouter(Lab lab) {
-        List<Host> hosts = List.of(lab.host("a"), lab.host("b"), lab.host("c"));
-        Host a = hosts.get(0);
-        Host b = hosts.get(1);
-        List<AgentProcess> agents = new ArrayList<>();
-        for (Host host : hosts) {
-            Command.Output written = init(host, Router.VIP);
-            assertDone(written);
-            if (host != a) {
-                // Hosts of the lab share the machine's name, as those from one image do.
-                assertThat(written.err()).contains("This host joins it", "hostnamectl");
-            }
-            agents.add(AgentProcess.start(host, host.read(FILE)));
-            lab.awaitSoleHolder(a, Router.VIP, SOON);
-        }
-        for (AgentProcess backup : agents.subList(1, 3)) {
-            Await.untilEqual(
-                    "the MASTER that " + backup.host() + " follows",
-                    SOON,
-                    () -> backup.status().at("/instances/0/master/address").asText(),
-                    a.address());
-        }
-        assertThat(agents)
-                .extracting(agent -> agent.status().at("/instances/0/vrid").asInt())
-                .containsOnly(51);
-        assertThat(agents)
-                .extracting(agent -> agent.status().at("/instances/0/priority").asInt())
-                // The third goes further down if the MASTER has heard of the second by then.
-                .isIn(List.of(100, 88, 87), List.of(100, 88, 75));
+    void besideARunningClusterItPointsToJoin(Lab lab) {
+        Host a = lab.host("a");
+        Host b = lab.host("b");
+        assertThat(init(a, Router.VIP).orThrow().out()).contains("holdfast join " + Router.VIP, "holdfast token");
+        AgentProcess.start(a, a.read(FILE));
+        lab.awaitSoleHolder(a, Router.VIP, SOON);
 
+        assertRefused(init(b, Router.VIP), "sudo holdfast join " + Router.VIP);
+        assertThat(b.read(FILE)).isEmpty();
         assertRefused(init(a, Router.VIP), "--force");
         assertRefused(init(a, Router.VIP, "--force"), "Holdfast runs on this host and has " + Router.VIP);
-
         // For another address the usual id is taken.
-        assertDone(init(b, "10.77.0.200", "--force"));
+        assertDone(init(b, "10.77.0.200"));
         assertThat(b.read(FILE)).contains("virtual-router-id = 52");
-
-        agents.getFirst().terminate();
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
     }
 
     @Test

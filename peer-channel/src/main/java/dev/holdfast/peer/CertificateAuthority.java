@@ -64,7 +64,7 @@ final class CertificateAuthority {
         }
     }
 
-    private static byte[] derive(ClusterSecret secret, String info, int bytes) throws GeneralSecurityException {
+    static byte[] derive(ClusterSecret secret, String info, int bytes) throws GeneralSecurityException {
         return KDF.getInstance("HKDF-SHA256")
                 .deriveData(HKDFParameterSpec.ofExtract()
                         .addIKM(secret.bytes())

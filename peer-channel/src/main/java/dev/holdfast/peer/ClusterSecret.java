@@ -1,7 +1,9 @@
 package dev.holdfast.peer;
 
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
 
@@ -21,11 +23,21 @@ public final class ClusterSecret {
 
     private final byte[] bytes;
 
-    private ClusterSecret(byte[] bytes) {
+    private final String token;
+
+    private ClusterSecret(byte[] bytes, String token) {
         if (bytes.length < MIN_LENGTH || bytes.length > MAX_LENGTH) {
             throw new IllegalArgumentException("a secret must have 32..1024 bytes, not " + bytes.length);
         }
         this.bytes = bytes;
+        this.token = token;
+    }
+
+    /** {@return a new secret} */
+    public static ClusterSecret random() {
+        byte[] random = new byte[MIN_LENGTH];
+        new SecureRandom().nextBytes(random);
+        return parse(HexFormat.of().formatHex(random));
     }
 
     /**
@@ -35,7 +47,7 @@ public final class ClusterSecret {
      */
     public static ClusterSecret parse(String text) {
         if (!text.startsWith(HEX)) {
-            return new ClusterSecret(text.getBytes(StandardCharsets.UTF_8));
+            return new ClusterSecret(text.getBytes(StandardCharsets.UTF_8), text);
         }
         byte[] bytes;
         try {
@@ -44,7 +56,30 @@ public final class ClusterSecret {
             // Omit the cause: it quotes part of the secret.
             throw new IllegalArgumentException("the secret must be pairs of hexadecimal digits");
         }
-        return new ClusterSecret(bytes);
+        return new ClusterSecret(bytes, text);
+    }
+
+    /** {@return the secret itself, as {@link #parse} reads it} */
+    public String token() {
+        return token;
+    }
+
+    /** {@return the key that signs adverts} It reveals nothing about the channel's keys. */
+    public byte[] advertKey() {
+        return derive("advert key, 1", MIN_LENGTH);
+    }
+
+    /** {@return that key's id, 1..255} It comes from the secret, because hosts may list their secrets in any order. */
+    public int advertKeyId() {
+        return 1 + Byte.toUnsignedInt(derive("advert key id, 1", 1)[0]) % 255;
+    }
+
+    private byte[] derive(String purpose, int length) {
+        try {
+            return CertificateAuthority.derive(this, purpose, length);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every JDK has HKDF", e);
+        }
     }
 
     byte[] bytes() {

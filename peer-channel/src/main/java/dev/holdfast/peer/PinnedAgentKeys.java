@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores this agent's key and the public keys of its peers in one folder. The shared secret would let any agent use any
- * name. So, as in SSH, a name belongs to the first key that answered with it. After reinstalling a host, the operator
- * removes its file.
+ * name. So, as in SSH, a name belongs to the first key that answered with it. The key is dropped when that host
+ * joins again or is forgotten.
  *
  * <p>An agent that can't save its key says so in its certificate, and peers do not pin that key.
  */
@@ -155,8 +155,19 @@ public final class PinnedAgentKeys {
 
     /** {@return what an operator does to accept the other key} */
     String remedy(String name) {
-        return "if that host was reinstalled, remove " + (folder == null ? "" : folder.resolve(file(name)))
-                + " on this one";
+        return "if " + name + " was reinstalled, run holdfast join there";
+    }
+
+    /** Drops the key of an agent, so that the next one is accepted. */
+    public synchronized void unpin(String name) {
+        known.remove(name);
+        try {
+            if (folder != null) {
+                Files.deleteIfExists(folder.resolve(file(name)));
+            }
+        } catch (IOException e) {
+            LOG.warn("Peers: cannot remove the key of {}: {}", name, e.toString());
+        }
     }
 
     private long count() {

@@ -83,6 +83,9 @@ public final class Cli {
         commands.put("reload", new ReloadCommand(output));
         commands.put("import", new ImportCommand(output));
         commands.put("init", new InitCommand(output, InitCommand.KEEPALIVED_CONF));
+        commands.put("token", new TokenCommand(output));
+        commands.put("join", new JoinCommand(output, InitCommand.KEEPALIVED_CONF));
+        commands.put("sign", new SignCommand(output));
         commands.put("doctor", new DoctorCommand(output));
         commands.put("status", new StatusCommand(output));
         commands.put("test", new TestCommand(output));

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import java.util.Map;
@@ -10,24 +11,27 @@ import picocli.CommandLine.ParseResult;
 record ForgetCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("forget", "Removes a host that is permanently gone from the status.")
+        return CommonOptions.command("forget", "Removes a host that is gone from the cluster, on all hosts.")
                 .addPositional(CommonOptions.argument("HOST", "1", "its name or address, as the status shows it"))
+                .addOption(CommonOptions.flag(
+                        "--force", "does not wait for a majority; only if all silent hosts stay off"))
                 .addOption(CommonOptions.runDir());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         String host = parsed.matchedPositionalValue(0, "");
-        boolean known = new ControlClient(CommonOptions.runDir(parsed))
-                .ask("forget", Map.of("host", host))
-                .path("known")
-                .asBoolean();
-        if (!known) {
-            return output.failed("no host " + host
-                    + " is in the list of known hosts. The configuration, unicast peers and the Swarm also name hosts. "
-                    + "Remove a dead node with docker node rm");
+        JsonNode result = new ControlClient(CommonOptions.runDir(parsed))
+                .ask("forget", Map.of("host", host, "force", String.valueOf(parsed.hasMatchedOption("--force"))));
+        output.out().println(host + " is forgotten. The other hosts learn that from this one.");
+        if (result.path("fixed").asBoolean()) {
+            output.err().println("warning: peers.agents says who counts; remove it there too, on every host");
+        } else if (!result.path("confirmed").asBoolean()) {
+            output.err()
+                    .println(
+                            "warning: too few hosts answer to confirm that, and until then policy quorum does not heal."
+                                    + " If all silent hosts stay off: sudo holdfast forget --force " + host);
         }
-        output.out().println(host + " is forgotten here, until it is heard again. Run this on the other hosts too");
         return ExitCode.DONE;
     }
 }

@@ -1,18 +1,19 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.config.ConfigHostChecks.Host;
-import dev.holdfast.agent.config.ConfigLoader;
+import dev.holdfast.agent.config.HoconLoader;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.init.ConfigDraft;
 import dev.holdfast.agent.init.HostSurvey;
 import dev.holdfast.agent.init.InitConfigFile;
 import dev.holdfast.agent.init.InitDefaults;
 import dev.holdfast.agent.init.InitRefusedException;
 import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
-import dev.holdfast.agent.init.OtherHost;
 import dev.holdfast.agent.init.VipHolderToJoin;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
@@ -25,8 +26,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +33,6 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -46,6 +44,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     private static final Path STDOUT = Path.of("-");
     private static final Pattern COMMA = Pattern.compile("\\s*[, ]\\s*");
+    private static final String SHARE_A_SECRET =
+            "Then give them one secret: sudo holdfast token on one host, and sudo holdfast join THAT_HOST on the others.";
     private static final String SWARM = "swarm";
     private static final Set<String> ONLY_IN_KEEPALIVED =
             Set.of("virtual_server", "static_ipaddress", "static_routes", "static_rules");
@@ -54,7 +54,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command(
                         "init",
-                        "Writes this host's first configuration. If another host already has the address, this host joins it."
+                        "Writes the first host's configuration and the cluster's secret, or takes over from keepalived."
                                 + " At a terminal, asks for missing options.")
                 .addOption(CommonOptions.option(
                         "--vip",
@@ -68,6 +68,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "--virtual-router-id",
                         "ID",
                         "1..255 (default: the id of the hosts that it joins, otherwise the first free id from 51)"))
+                .addOption(CommonOptions.option(
+                        "--node", "NAME", "this host's name in the cluster (default: the host name)"))
                 .addOption(CommonOptions.option(
                         "--nodes",
                         "NAME[=PRIORITY],...",
@@ -92,7 +94,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     public ExitCode run(ParseResult parsed) {
         Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT);
         try {
-            boolean replaces = !file.equals(STDOUT) && hasSettings(file);
+            boolean replaces = !file.equals(STDOUT) && ConfigDraft.hasSettings(file);
             boolean force = parsed.hasMatchedOption("--force");
             if (replaces && !force) {
                 return output.failed(
@@ -115,16 +117,6 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return output.failed("interrupted");
-        }
-    }
-
-    /** A file with only comments, like the one in the package, counts as empty. */
-    private static boolean hasSettings(Path file) throws IOException {
-        if (!Files.exists(file)) {
-            return false;
-        }
-        try (Stream<String> lines = Files.lines(file)) {
-            return lines.map(String::strip).anyMatch(line -> !line.isEmpty() && !line.startsWith("#"));
         }
     }
 
@@ -156,11 +148,11 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
         // It may hold a password.
         ExitCode written = write(
-                imported.hocon(),
+                draft(parsed, file, imported.hocon()),
                 true,
                 imported.warnings(),
                 file,
-                "Wrote " + file + ", for this host. Run holdfast init on the other hosts too.");
+                "Wrote " + file + ", for this host. Run holdfast init on the other hosts too.\n" + SHARE_A_SECRET);
         if (written != ExitCode.DONE || file.equals(STDOUT)) {
             return written;
         }
@@ -190,14 +182,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
      *
      * @param heard the adverts received on the interface
      * @param master the advert of the MASTER to join; empty if no host has the address
-     * @param known the other hosts that the MASTER's agent knows
      */
     private record VipLocation(
-            VipAddress vip,
-            InterfaceInfo card,
-            Set<ObservedAdvert> heard,
-            Optional<ObservedAdvert> master,
-            List<OtherHost> known) {}
+            VipAddress vip, InterfaceInfo card, Set<ObservedAdvert> heard, Optional<ObservedAdvert> master) {}
 
     /** Asks for the address until it is one that this host can have. */
     private VipLocation place(ParseResult parsed, HostSurvey host, boolean force)
@@ -231,21 +218,15 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 if (master.isPresent()) {
                     VipHolderToJoin.checkAddresses(master.get(), vip.address(), host);
                 }
-                List<OtherHost> known = master.isPresent() ? OtherHost.knownTo(vip.address()) : List.of();
-                return new VipLocation(
-                        vip,
-                        card,
-                        heard,
-                        master,
-                        known.stream()
-                                .filter(other -> !host.has(other.addresses()))
-                                .toList());
+                return new VipLocation(vip, card, heard, master);
             } catch (InitRefusedException e) {
                 if (force) {
                     output.err().println("warning: " + e.getMessage());
-                    return new VipLocation(vip, card, heard, Optional.empty(), List.of());
+                    return new VipLocation(vip, card, heard, Optional.empty());
                 }
-                if (parsed.hasMatchedOption("--vip") || !isInteractive(parsed)) {
+                if (parsed.hasMatchedOption("--vip")
+                        || !isInteractive(parsed)
+                        || e.refusal() == InitRefusal.CLUSTER_RUNS) {
                     throw e;
                 }
                 output.err().println(e.getMessage());
@@ -265,12 +246,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 .skip(1)
                 .forEach(more -> output.err()
                         .println("It also advertises " + more.address() + ", which this host will take over too."));
-        if (place.known().stream().anyMatch(other -> other.name().equals(host.hostName()))) {
-            output.err()
-                    .println("warning: another host is called " + host.hostName()
-                            + " too, and nobody can tell them apart; to give this one its own name:"
-                            + " sudo hostnamectl set-hostname NAME");
-        }
+
         List<IpAddress> peers = peers(parsed, host, place);
         int id = master.isPresent() ? master.get().virtualRouterId() : virtualRouterId(parsed, place);
         Map<String, Integer> priorities = priorities(parsed, host, place);
@@ -284,18 +260,43 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 peers,
                 parsed.hasMatchedOption("--peers") || isUnicast(master),
                 host.route().map(DefaultGateway.DefaultRoute::gateway));
+        ConfigDraft draft = draft(parsed, file, configFile.text());
+        String next = "This host will be a standby for " + address + ", unless you gave it the highest priority.\n"
+                + "Its adverts are not signed, like the others'. Run holdfast init on those hosts too.\n"
+                + SHARE_A_SECRET;
+        if (master.isEmpty()) {
+            draft.setSecret(secret(file));
+            draft.set("peers.sign-adverts", "always");
+            next = "Then, on each other host: sudo holdfast join " + address
+                    + "\nIt asks for the token. To print that here: sudo holdfast token";
+            if (file.equals(STDOUT)) {
+                output.err()
+                        .println("Give all hosts the same " + ConfigDraft.secretFile(ConfigFileOptions.DEFAULT)
+                                + ", with mode 600. To make one: openssl rand -hex 32");
+            }
+        }
         return write(
-                configFile.text(),
+                draft,
                 configFile.holdsPassword(),
                 List.of(),
                 file,
-                "Wrote " + file + ". To start Holdfast: sudo systemctl start holdfast\n"
-                        + (master.isPresent()
-                                ? "This host will be a standby for " + address
-                                        + ", unless you gave it the highest priority."
-                                : configFile.isForAllNodes()
-                                        ? "Then copy the file to the other nodes and start it there too, or run holdfast init on each."
-                                        : "Then run holdfast init on the next host: it finds this one and joins it."));
+                "Wrote " + file + ". To start Holdfast: sudo systemctl start holdfast\n" + next);
+    }
+
+    /** Keeps a secret that is there: other hosts may have it. */
+    private static ClusterSecret secret(Path file) throws IOException {
+        Path existing = ConfigDraft.secretFile(file);
+        return Files.isRegularFile(existing)
+                ? ClusterSecret.parse(Files.readString(existing).stripTrailing())
+                : ClusterSecret.random();
+    }
+
+    private static ConfigDraft draft(ParseResult parsed, Path file, String text) {
+        ConfigDraft draft = new ConfigDraft(file.equals(STDOUT) ? ConfigFileOptions.DEFAULT : file, text);
+        if (parsed.hasMatchedOption("--node")) {
+            draft.set("node", parsed.matchedOptionValue("--node", ""));
+        }
+        return draft;
     }
 
     private static boolean isUnicast(Optional<ObservedAdvert> master) {
@@ -305,7 +306,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private Map<String, Integer> priorities(ParseResult parsed, HostSurvey host, VipLocation place) {
         if (place.master().isPresent() && !parsed.hasMatchedOption("--nodes")) {
             return Map.of(
-                    host.hostName(), InitDefaults.priorityBelow(place.master().get(), place.known(), place.card()));
+                    host.hostName(), InitDefaults.priorityBelow(place.master().get(), place.card()));
         }
         List<String> nodes = host.nodes().isEmpty() ? List.of(host.hostName()) : host.nodes();
         return answer(
@@ -327,8 +328,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     place.card());
         }
         ObservedAdvert master = place.master().orElseThrow();
-        List<IpAddress> known = InitDefaults.peers(master, place.known(), place.card());
-        if (known.isEmpty() && !parsed.hasMatchedOption("--peers") && !isInteractive(parsed)) {
+        if (!parsed.hasMatchedOption("--peers") && !isInteractive(parsed)) {
             throw new InitRefusedException(
                     InitRefusal.PEERS_UNKNOWN,
                     master.source() + " advertises " + place.vip().address()
@@ -338,7 +338,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 parsed,
                 "--peers",
                 "The addresses of all hosts of this virtual router, which advertises by unicast",
-                known.stream().map(IpAddress::toString).collect(Collectors.joining(",")),
+                "",
                 text -> {
                     List<IpAddress> all = peers(text, true, family, host, place.card());
                     if (!all.contains(master.source())) {
@@ -441,50 +441,33 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /**
-     * Checks the configuration in a temporary file, then moves it into place.
+     * Checks the configuration, then prints or writes it.
      *
      * @param secret whether only its owner may read it
      * @param printedWarnings warnings that were printed already
      * @param nextSteps the message to print after writing
      */
     private ExitCode write(
-            String text, boolean secret, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
+            ConfigDraft draft, boolean secret, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
             throws IOException {
         boolean print = file.equals(STDOUT);
-        Path folder = print ? null : file.toAbsolutePath().getParent();
-        if (folder != null) {
-            Files.createDirectories(folder);
-        }
-        // Only its owner can read a temporary file.
-        Path draft = folder == null
-                ? Files.createTempFile("holdfast", ".conf")
-                : Files.createTempFile(folder, ".holdfast", ".conf");
-        try {
-            Files.writeString(draft, text);
-            LoadedConfig loaded = ConfigLoader.loadForCheck(draft);
-            // Warnings show the final file name.
-            String name = print ? "the configuration" : file.toString();
+        try (draft) {
+            LoadedConfig loaded =
+                    print ? HoconLoader.ofThisHost().forCheck().load("the configuration", draft.text()) : draft.check();
             Set<String> known =
                     printedWarnings.stream().map(ConfigWarning::text).collect(Collectors.toSet());
-            loaded.warningsOnThisHost().stream()
+            output.warnings(ConfigDraft.warnings(loaded).stream()
                     .filter(warning -> !known.contains(warning.text()))
-                    .forEach(warning ->
-                            output.err().println("warning: " + warning.message().replace(draft.toString(), name)));
+                    .toList());
             if (print) {
-                output.out().print(text);
-                return ExitCode.DONE;
+                output.out().print(draft.text());
+            } else {
+                draft.commit(secret);
+                output.out().println(nextSteps);
             }
-            if (!secret) {
-                // Every user may run holdfast check on it.
-                Files.setPosixFilePermissions(draft, PosixFilePermissions.fromString("rw-r--r--"));
-            }
-            Files.move(draft, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
-            output.out().println(nextSteps);
             return ExitCode.DONE;
         } catch (ConfigException e) {
             return output.refused(e);
-        } finally {
-            Files.deleteIfExists(draft);
         }
     }
 }

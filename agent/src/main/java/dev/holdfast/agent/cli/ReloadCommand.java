@@ -3,7 +3,9 @@ package dev.holdfast.agent.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -29,5 +31,25 @@ record ReloadCommand(Output output) implements Subcommand {
         }
         output.out().println("Reloaded.");
         return ExitCode.DONE;
+    }
+
+    /** {@return the file of the agent that runs here; empty if none answers} */
+    static Optional<Path> runningFile(ParseResult parsed) {
+        try {
+            return Optional.of(Path.of(new ControlClient(CommonOptions.runDir(parsed))
+                    .ask("status")
+                    .at("/config/file")
+                    .asText()));
+        } catch (ControlException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** {@return whether an agent runs here with this file} It may have been given a relative path. */
+    static boolean isRunning(ParseResult parsed, Path file) {
+        return runningFile(parsed)
+                .map(Path::normalize)
+                .filter(file.toAbsolutePath().normalize()::endsWith)
+                .isPresent();
     }
 }

@@ -42,6 +42,11 @@ interface Terminal {
     /** Asks and waits for a line; empty at the end of the input. */
     Optional<String> ask(String question);
 
+    /** Like {@link #ask}, but does not show what is typed. */
+    default Optional<String> askSecret(String question) {
+        return ask(question);
+    }
+
     /** Waits; false means to stop. */
     boolean pause(Duration howLong);
 
@@ -70,6 +75,11 @@ interface Terminal {
             @Override
             public Optional<String> ask(String question) {
                 return Optional.ofNullable(console.readLine("%s", Printable.lines(question)));
+            }
+
+            @Override
+            public Optional<String> askSecret(String question) {
+                return Optional.ofNullable(console.readPassword("%s", question)).map(String::new);
             }
 
             @Override

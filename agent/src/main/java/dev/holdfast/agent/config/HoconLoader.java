@@ -81,7 +81,7 @@ public final class HoconLoader {
     }
 
     /** Like {@link #load(Path)}, for a file that was already read. */
-    LoadedConfig load(Path file, String text) throws ConfigException {
+    public LoadedConfig load(Path file, String text) throws ConfigException {
         return load(file.toString(), text, Optional.of(file.resolveSibling("")));
     }
 
@@ -107,7 +107,7 @@ public final class HoconLoader {
         return new LoadedConfig(config, report.warnings(), report.positions());
     }
 
-    private static ConfigObject parse(String name, String text, HoconIncludes includes) throws ConfigException {
+    static ConfigObject parse(String name, String text, HoconIncludes includes) throws ConfigException {
         String accepted;
         Position position;
         try {

@@ -53,20 +53,43 @@ public record HoldfastConfig(
      *
      * @param listen a literal address and a port 1..65535; default {@code 0.0.0.0:9652}
      * @param secrets this agent authenticates with the first and accepts all of them; empty: there is no channel
-     * @param agents where all agents listen, this one included; empty if they are not named
+     * @param agents where all agents listen, this one included; empty: the member list counts
+     * @param seeds agents to ask for the member list
+     * @param signAdverts when adverts are signed with a key from the secret
      */
-    public record PeersConfig(InetSocketAddress listen, List<ClusterSecret> secrets, List<InetSocketAddress> agents) {
+    public record PeersConfig(
+            InetSocketAddress listen,
+            List<ClusterSecret> secrets,
+            List<InetSocketAddress> agents,
+            List<InetSocketAddress> seeds,
+            SignAdverts signAdverts) {
         /** The default port. */
         public static final int PORT = 9652;
 
         public PeersConfig {
             secrets = List.copyOf(secrets);
             agents = List.copyOf(agents);
+            seeds = List.copyOf(seeds);
+        }
+
+        /** Without seeds, and with the default for signing. */
+        public PeersConfig(InetSocketAddress listen, List<ClusterSecret> secrets, List<InetSocketAddress> agents) {
+            this(listen, secrets, agents, List.of(), SignAdverts.AUTO);
         }
 
         /** {@return whether there is a channel} */
         public boolean isOn() {
             return !secrets.isEmpty();
         }
+    }
+
+    /** The values of {@code peers.sign-adverts}. */
+    public enum SignAdverts {
+        /** Once the member list says so. */
+        AUTO,
+        /** From the first advert on. */
+        ALWAYS,
+        /** Another VRRP program takes part for good. */
+        NEVER
     }
 }

@@ -54,16 +54,29 @@ final class PeersReader {
                 secrets.add(other.value());
             }
         }
-        List<InetSocketAddress> agents = agents(peers, listen.getPort(), virtual);
+        List<InetSocketAddress> agents = agents(peers, "agents", listen.getPort(), virtual);
+        List<InetSocketAddress> seeds = agents(peers, "seeds", listen.getPort(), virtual);
+        HoldfastConfig.SignAdverts sign = peers.choice(
+                "sign-adverts", List.of(HoldfastConfig.SignAdverts.values()), HoldfastConfig.SignAdverts.AUTO);
+        if (!hasSecret && sign == HoldfastConfig.SignAdverts.ALWAYS) {
+            report.fault(
+                    FaultReason.MISSING, peers.path("secret"), "", "secret { file = PATH }, to sign the adverts with");
+        }
+        if (secrets.stream().map(ClusterSecret::advertKeyId).distinct().count() < secrets.size()) {
+            report.fault(
+                    FaultReason.CONFLICT,
+                    peers.path("other-secrets"),
+                    "",
+                    "another new secret: by chance, two of these give the adverts' keys the same id");
+        }
         peers.finish();
-        return new PeersConfig(listen, secrets, agents);
+        return new PeersConfig(listen, secrets, agents, seeds, sign);
     }
 
-    private List<InetSocketAddress> agents(HoconSection peers, int port, Set<IpAddress> virtual) {
+    private List<InetSocketAddress> agents(HoconSection peers, String key, int port, Set<IpAddress> virtual) {
         List<InetSocketAddress> agents = new ArrayList<>();
         Set<InetSocketAddress> seen = new HashSet<>();
-        for (HoconSection.Placed<InetSocketAddress> placed :
-                peers.list("agents", AGENT_FORM, text -> agent(text, port))) {
+        for (HoconSection.Placed<InetSocketAddress> placed : peers.list(key, AGENT_FORM, text -> agent(text, port))) {
             InetSocketAddress agent = placed.value();
             if (virtual.contains(IpAddress.of(agent.getAddress().getAddress()))) {
                 report.fault(

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.init;
 
 import dev.holdfast.agent.config.HoconLoader;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.EngineReplies;
@@ -20,6 +21,8 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,6 +87,15 @@ public record HostSurvey(
             DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(docker));
             nodes = swarmNodes(gateway.observe());
         }
+        return of(nodes);
+    }
+
+    /** Like {@link #collect}, without the Swarm's nodes. */
+    public static HostSurvey withoutDocker() throws EngineException {
+        return of(List.of());
+    }
+
+    private static HostSurvey of(List<SwarmNode> nodes) {
         return new HostSurvey(
                 HoconLoader.kernelHostName(),
                 NetworkScan.networkCards(),
@@ -127,6 +139,11 @@ public record HostSurvey(
                     "can't check whether another host has the address: " + card.name()
                             + " has no link; connect it first");
         }
+        if (hasChannel(vip)) {
+            throw new InitRefusedException(
+                    InitRefusal.CLUSTER_RUNS,
+                    "Holdfast has " + vip + " on another host. To add this host: sudo holdfast join " + vip);
+        }
         Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN_TIME);
         if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip, card)) {
             return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, heard, false);
@@ -135,8 +152,19 @@ public record HostSurvey(
                 VipHolderToJoin.Here.NOTHING, routersOn(card, vip.family(), EXTRA_LISTEN_TIME), true);
     }
 
-    private static VipHolderToJoin.Here holder(IpAddress own) throws InterruptedException {
-        if (OtherHost.knownTo(own).stream().anyMatch(host -> host.priority() > 0)) {
+    /** Whether something listens at the channel's port, as an agent with a secret does. */
+    private static boolean hasChannel(IpAddress address) {
+        try (Socket socket = new Socket()) {
+            socket.connect(
+                    new InetSocketAddress(address.toInetAddress(), PeersConfig.PORT), (int) PING_TIMEOUT.toMillis());
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static VipHolderToJoin.Here holder(IpAddress own) {
+        if (hasChannel(own)) {
             return VipHolderToJoin.Here.HOLDFAST;
         }
         boolean keepalived = ProcessHandle.allProcesses()

@@ -70,9 +70,7 @@ public record InitConfigFile(
 
                 %s}
                 """.formatted(
-                        isForAllNodes()
-                                ? "This file is the same on all nodes."
-                                : "This file is for this node: holdfast init writes one on each.",
+                        isForAllNodes() ? "This file is the same on all nodes." : "This file is for this node.",
                         interfaceName,
                         virtualRouterId,
                         addresses.stream()

@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -93,55 +91,17 @@ public final class InitDefaults {
     }
 
     /**
-     * A priority for a host that joins: below all that are known. BACKUPs are silent, so two hosts that join one after the
+     * A priority for a host beside a keepalived: below the MASTER. BACKUPs are silent, so two hosts that join one after the
      * other may not know of each other; the last digit of their addresses tells them apart.
      */
-    public static int priorityBelow(ObservedAdvert master, List<OtherHost> known, InterfaceInfo card) {
-        int lowest = known.stream()
-                .mapToInt(OtherHost::priority)
-                .filter(priority -> priority > 0)
-                .reduce(master.priority(), Math::min);
+    public static int priorityBelow(ObservedAdvert master, InterfaceInfo card) {
         int digit = card.addresses().stream()
                 .map(VipAddress::address)
                 .filter(own -> own.family() == master.source().family())
                 .findFirst()
                 .map(own -> (int) (own.low() & 0xff) % STEP)
                 .orElse(0);
-        return Math.max(1, lowest - STEP - digit);
-    }
-
-    /**
-     * The addresses of all hosts of a virtual router that advertises by unicast.
-     *
-     * @param known the hosts that the MASTER's agent knows; empty if no agent answered
-     * @return empty if the other hosts are not known
-     */
-    public static List<IpAddress> peers(ObservedAdvert master, List<OtherHost> known, InterfaceInfo card) {
-        if (known.isEmpty()) {
-            return List.of();
-        }
-        IpFamily family = master.source().family();
-        Predicate<IpAddress> inOwnSubnet =
-                address -> card.addresses().stream().anyMatch(own -> own.networkContains(address));
-        Stream<IpAddress> others = known.stream()
-                .map(OtherHost::addresses)
-                .filter(addresses -> !addresses.contains(master.source()))
-                .flatMap(addresses ->
-                        addresses.stream()
-                                .filter(inOwnSubnet)
-                                .findFirst()
-                                .or(() -> addresses.stream().findFirst())
-                                .stream());
-        Stream<IpAddress> own = card.addresses().stream()
-                .map(VipAddress::address)
-                .filter(address -> address.family() == family)
-                .limit(1);
-        return Stream.of(Stream.of(master.source()), own, others)
-                .flatMap(Function.identity())
-                .filter(address -> address.family() == family)
-                .distinct()
-                .sorted()
-                .toList();
+        return Math.max(1, master.priority() - STEP - digit);
     }
 
     /** A virtual router id that was not heard. */

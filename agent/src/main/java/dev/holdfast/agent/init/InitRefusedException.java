@@ -21,6 +21,18 @@ public final class InitRefusedException extends Exception {
 
     /** Why no configuration is written for an address: two hosts could hold it at the same time. */
     public enum InitRefusal {
+        /** A cluster has the address, and a host needs its secret to take part. */
+        CLUSTER_RUNS,
+        /** The token is not the cluster's. */
+        WRONG_TOKEN,
+        /** No agent answers. */
+        UNREACHABLE,
+        /** The agent answers, but does not let this host join. */
+        NOT_ADMITTED,
+        /** Another host has this one's name. */
+        NAME_TAKEN,
+        /** This host's configuration is for other virtual routers than the cluster's. */
+        OTHER_CLUSTER,
         /** This host has the address. */
         ADDRESS_IS_HERE,
         /** Somebody has the address, and no advertisement of it arrives. */

@@ -69,7 +69,7 @@ public record VipHolderToJoin(Here here, Set<ObservedAdvert> heard, boolean answ
                         "another host has " + vip
                                 + ", and no VRRP advertisement of it arrives here. If a virtual router has it, a firewall drops "
                                 + "protocol 112, or this host is missing in its list of unicast peers. If not, take another address. "
-                                + "--force writes it anyway");
+                                + "If Holdfast has it, use holdfast join. --force writes it anyway");
             }
             return Optional.empty();
         }
@@ -87,7 +87,8 @@ public record VipHolderToJoin(Here here, Set<ObservedAdvert> heard, boolean answ
         if (master.settings().authentication().isEmpty()) {
             throw new InitRefusedException(
                     InitRefusal.ADVERTS_SIGNED,
-                    who + "and signs its advertisements; copy its configuration and its keys to this host");
+                    who + "and signs its advertisements. If it runs Holdfast: sudo holdfast join " + vip
+                            + ". Otherwise copy its configuration and its keys to this host");
         }
         if (id.isPresent() && id.get() != master.virtualRouterId()) {
             throw new InitRefusedException(

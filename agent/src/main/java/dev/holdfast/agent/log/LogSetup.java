@@ -160,6 +160,13 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         return queue;
     }
 
+    /** Turns a package's log off, for a command that reports the same in its own words. */
+    public static void silence(Package source) {
+        if (LoggerFactory.getLogger(source.getName()) instanceof Logger logger) {
+            logger.setLevel(Level.OFF);
+        }
+    }
+
     /** How many lines were dropped since the process started, because their reader was too slow. */
     public static long dropped() {
         return DROPPED.get();

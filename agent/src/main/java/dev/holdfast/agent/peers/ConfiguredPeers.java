@@ -1,9 +1,10 @@
 package dev.holdfast.agent.peers;
 
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.swarm.peer.Member;
+import dev.holdfast.swarm.peer.MemberList;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -12,20 +13,22 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The addresses of the other agents, and the number of agents. All agents must get the same number, so it comes only
- * from the configuration, never from discovery.
+ * The addresses of the other agents, and the number of agents. Those of {@code peers.agents} count, or else the
+ * members.
  *
  * @param counting the other agents that count for a majority
  * @param found other possible agents, which can be asked but do not count
- * @param configured how many agents count, this one included; 0 if the configuration names nobody
+ * @param configured how many agents count, this one included
+ * @param members the other members
  * @param own this agent's address in the configuration; empty if it is not listed
  */
 record ConfiguredPeers(
         Set<InetSocketAddress> counting,
         Set<InetSocketAddress> found,
         int configured,
+        List<Member> members,
         Optional<InetSocketAddress> own) {
-    static final ConfiguredPeers EMPTY = new ConfiguredPeers(Set.of(), Set.of(), 0, Optional.empty());
+    static final ConfiguredPeers EMPTY = new ConfiguredPeers(Set.of(), Set.of(), 0, List.of(), Optional.empty());
 
     ConfiguredPeers {
         counting = Set.copyOf(counting);
@@ -35,29 +38,41 @@ record ConfiguredPeers(
     /**
      * Works out which agents count and which can only be asked.
      *
-     * @param unicastPeers of all instances
-     * @param others addresses that the Swarm names
+     * @param self this agent's name
+     * @param others addresses that the Swarm or VRRP names
      * @param isSelf whether this agent listens at an address
      */
     static ConfiguredPeers of(
             PeersConfig config,
-            Collection<InetAddress> unicastPeers,
+            String self,
+            MemberList list,
             Collection<InetAddress> others,
             Predicate<InetSocketAddress> isSelf) {
         int port = config.listen().getPort();
-        Collection<InetSocketAddress> named =
-                config.agents().isEmpty() ? withPort(oneFamily(unicastPeers), port) : config.agents();
+        List<Member> members = list.members().stream()
+                .filter(member -> !member.name().equals(self))
+                .toList();
+        List<InetSocketAddress> ofMembers = members.stream()
+                .flatMap(member -> member.details().endpoints().stream())
+                .toList();
+        List<InetSocketAddress> named = config.agents().isEmpty() ? ofMembers : config.agents();
         Set<InetSocketAddress> counting = new LinkedHashSet<>(named);
         counting.removeIf(isSelf);
-        Set<InetSocketAddress> found = new LinkedHashSet<>(withPort(unicastPeers, port));
+        Set<InetSocketAddress> found = new LinkedHashSet<>(ofMembers);
+        // A seed may have another address by now. It is only needed to find the others.
+        if (members.isEmpty() || list.entries().stream().noneMatch(Member::confirmed)) {
+            found.addAll(config.seeds());
+        }
         found.addAll(withPort(others, port));
         found.removeIf(address -> isSelf.test(address)
+                || list.forgot(address.getAddress())
                 || counting.stream().anyMatch(one -> one.getAddress().equals(address.getAddress())));
         // This agent counts itself even if it is not listed. Too high a count is safe; too low a count is not.
         return new ConfiguredPeers(
                 counting,
                 found,
-                named.isEmpty() ? 0 : counting.size() + 1,
+                (config.agents().isEmpty() ? members.size() : counting.size()) + 1,
+                members,
                 named.stream().filter(isSelf).findFirst());
     }
 
@@ -75,10 +90,13 @@ record ConfiguredPeers(
                 .toList();
     }
 
-    /** A host that is a peer of an IPv4 instance and of an IPv6 one must not count twice. */
-    private static List<InetAddress> oneFamily(Collection<InetAddress> addresses) {
-        List<InetAddress> ipv4 = new ArrayList<>(addresses);
-        ipv4.removeIf(address -> !(address instanceof java.net.Inet4Address));
-        return ipv4.isEmpty() ? List.copyOf(addresses) : ipv4;
+    /** {@return the name of the member at an address; empty if there is none} */
+    String nameAt(InetSocketAddress address) {
+        return members.stream()
+                .filter(member -> member.details().port() == address.getPort()
+                        && member.details().has(address.getAddress()))
+                .map(Member::name)
+                .findFirst()
+                .orElse("");
     }
 }

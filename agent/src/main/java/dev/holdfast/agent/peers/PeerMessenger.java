@@ -1,7 +1,11 @@
 package dev.holdfast.agent.peers;
 
+import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.agent.config.SharedSettings;
 import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
@@ -12,10 +16,14 @@ import dev.holdfast.peer.RefusalLog.PeerCounters;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.Member;
+import dev.holdfast.swarm.peer.MemberList;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.Peers.Heard;
+import dev.holdfast.swarm.plan.Reason;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +35,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -53,6 +62,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     /** Short, because shutdown waits for it. */
     private static final Duration GOODBYE_TIMEOUT = Duration.ofMillis(500);
 
+    private static final PeerReply MEMBERS_DIFFER = new PeerReply.NotPromised(
+            Reason.PEERS_DIFFER.label(), "a change of members has not reached a majority, or not both agents", 0);
+
     private static final Logger LOG = LoggerFactory.getLogger(PeerMessenger.class);
 
     private final PeerRequestHandler requestHandler;
@@ -60,6 +72,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private final Supplier<Set<InetAddress>> local;
     private final Supplier<Set<InetAddress>> swarm;
     private final PinnedAgentKeys keys;
+    private final Membership membership;
+    private final ThisHost host;
     private final PeerCounters counters = new PeerCounters();
     private final RequestCounts requests = new RequestCounts();
     private final PeerReports reports = new PeerReports();
@@ -75,6 +89,18 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private volatile String fault = "";
     private volatile boolean closed;
     private @Nullable Thread thread;
+
+    /** What the member list needs from the rest of the agent. */
+    public interface ThisHost {
+        /** Makes the adverts follow the list; {@return this host's entry after that} */
+        Member.Details follow(MemberList list);
+
+        /** {@return the hosts whose adverts were accepted last} */
+        Set<InetAddress> masters();
+
+        /** {@return the settings for a host that joins} */
+        SharedSettings settings() throws ConfigException;
+    }
 
     /** The configured settings. */
     private record Settings(
@@ -101,19 +127,23 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             Supplier<AgentReport> own,
             Supplier<Set<InetAddress>> local,
             Supplier<Set<InetAddress>> swarm,
-            PinnedAgentKeys keys) {
+            PinnedAgentKeys keys,
+            Membership membership,
+            ThisHost host) {
         this.requestHandler = requestHandler;
         this.own = own;
         this.local = local;
         this.swarm = swarm;
         this.keys = keys;
+        this.membership = membership;
+        this.host = host;
     }
 
     /**
      * Applies the configuration to the channel. Returns at once; a separate thread does the work.
      *
      * @param node this agent's name
-     * @param unicastPeers the peers of all instances; used as the agents if the configuration lists none
+     * @param unicastPeers the peers of all instances; agents may run there
      * @param virtualAddresses not used to reach a node, because they move between hosts
      */
     public synchronized void apply(
@@ -209,12 +239,35 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         }
         Endpoint inSwarm = Endpoint.parse(own.get().nodeAddress(), port);
         others.remove(inSwarm == null ? null : inSwarm.address());
+        Set<InetAddress> routers = new HashSet<>(host.masters());
+        routers.addAll(current.unicastPeers());
+        routers.removeAll(localAddresses);
+        routers.removeAll(current.virtualAddresses());
+        others.addAll(routers);
+        membership.round(
+                new Membership.Surroundings(
+                        current.node(),
+                        states.stream()
+                                .filter(PeerState::connected)
+                                .map(PeerState::name)
+                                .filter(Objects::nonNull)
+                                .collect(Collectors.toSet()),
+                        routers,
+                        current.config().seeds().stream()
+                                .map(InetSocketAddress::getAddress)
+                                .collect(Collectors.toSet())),
+                host.follow(membership.list()),
+                ClusterAdverts.signing(current.config(), membership.list()));
         ConfiguredPeers next = ConfiguredPeers.of(
                 current.config(),
-                current.unicastPeers(),
+                current.node(),
+                membership.list(),
                 others,
                 isLocal.or(address -> address.equals(translatedAddress)));
         configuredPeers = next;
+        membership.list().entries().stream()
+                .filter(entry -> !entry.present())
+                .forEach(entry -> reports.forget(entry.name()));
         open.connect(next.all());
         states.stream()
                 .filter(PeerState::connected)
@@ -228,14 +281,37 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private void sendReport(String name) {
         try {
             var _ = ask(name, new PeerRequest.Report(own.get()), REPORT_TIMEOUT);
+            if (!membership.isKnownTo(name)
+                    && ask(name, new PeerRequest.Members(membership.list()), REPORT_TIMEOUT)
+                            instanceof PeerReply.Members(MemberList theirs)) {
+                var _ = merge(name, theirs);
+            }
         } finally {
             reportsInFlight.remove(name);
         }
     }
 
+    /** News does not wait for the next round: a new unicast peer must get adverts before it becomes MASTER. */
+    private MemberList merge(String from, MemberList theirs) {
+        MemberList before = membership.list();
+        MemberList after = membership.merge(from, theirs);
+        if (!after.equals(before)) {
+            wake.release();
+        }
+        return after;
+    }
+
+    /** False if {@code peers.agents} says who counts. */
+    private boolean countsMembers() {
+        Settings current = settings;
+        return current != null
+                && current.config().isOn()
+                && current.config().agents().isEmpty();
+    }
+
     @Override
     public int configured() {
-        return configuredPeers.configured();
+        return countsMembers() ? membership.list().members().size() : configuredPeers.configured();
     }
 
     @Override
@@ -246,6 +322,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     @Override
     public boolean counts(String agent) {
+        if (countsMembers()) {
+            return membership.list().has(agent);
+        }
         PeerChannel open = channel;
         return open != null
                 && open.peers().stream()
@@ -261,12 +340,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         if (open == null || current == null) {
             return Roster.NONE;
         }
-        List<String> silent =
-                PeerStatusRows.of(open.peers(), known.counting(), reports.all(), System.nanoTime()).stream()
-                        .filter(peer -> peer.counts() && !hasRecentReport(peer))
-                        .map(peer -> (peer.name().isEmpty() ? peer.address() : peer.name())
-                                + (peer.reason().isEmpty() ? "" : " (" + peer.reason() + ")"))
-                        .toList();
+        List<String> silent = PeerStatusRows.of(open.peers(), known, reports.all(), System.nanoTime()).stream()
+                .filter(peer -> peer.counts() && !hasRecentReport(peer))
+                .map(peer -> (peer.name().isEmpty() ? peer.address() : peer.name())
+                        + (peer.reason().isEmpty() ? "" : " (" + peer.reason() + ")"))
+                .toList();
         return new Roster(
                 current.node(),
                 known.own().map(own -> own.getAddress().getHostAddress()).orElse(""),
@@ -322,7 +400,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
         PeerReply reply;
         try {
-            reply = exchange(agent, request, timeout);
+            reply = request instanceof PeerRequest.Promise promise && countsMembers()
+                    ? membership
+                            .electorate()
+                            .map(members -> exchange(agent, new PeerRequest.Vote(members, promise), timeout))
+                            .orElse(MEMBERS_DIFFER)
+                    : exchange(agent, request, timeout);
         } catch (RuntimeException e) {
             LOG.error("Peers: a request to {} failed", agent, e);
             reply = new PeerReply.NoAnswer("failed: " + e);
@@ -376,7 +459,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 reports.recordGoodbye(from, request instanceof PeerRequest.Leaving);
                 return PeerCodec.encode(new PeerReply.Done(""));
             }
-            reply = requestHandler.answer(from, request);
+            reply = answer(from, request);
         } catch (PeerCodec.UnreadableException e) {
             reply = refused(e.refusal(), String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
@@ -391,6 +474,34 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         return bytes <= PeerLimits.DEFAULT.frameBytes()
                 ? answer
                 : PeerCodec.encode(refused(PeerRefusal.TOO_LARGE, "the answer has " + bytes + " bytes"));
+    }
+
+    private PeerReply answer(String from, PeerRequest request) {
+        return switch (request) {
+            case PeerRequest.Members(MemberList theirs) -> new PeerReply.Members(merge(from, theirs));
+            case PeerRequest.Settings _ -> sharedSettings();
+            case PeerRequest.Join join -> {
+                PeerReply reply = membership.join(join);
+                wake.release();
+                yield reply;
+            }
+            case PeerRequest.Vote(String members, PeerRequest.Promise promise) ->
+                countsMembers() && membership.electorate().equals(Optional.of(members))
+                        ? requestHandler.answer(from, promise)
+                        : MEMBERS_DIFFER;
+            case PeerRequest.Promise _ when countsMembers() -> MEMBERS_DIFFER;
+            default -> requestHandler.answer(from, request);
+        };
+    }
+
+    private PeerReply sharedSettings() {
+        try {
+            return new PeerReply.Settings(
+                    host.settings().text().lines().toList(), membership.list(), membership.running());
+        } catch (ConfigException e) {
+            return new PeerReply.Refused(
+                    ProblemKind.CONFIGURATION_REFUSED.label(), "its file is invalid; run holdfast check there");
+        }
     }
 
     private PeerReply refused(PeerRefusal refusal, String detail) {
@@ -414,10 +525,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                         : currentFault,
                 // Before the first round, use the number of configured agents.
                 known.equals(ConfiguredPeers.EMPTY) ? current.config().agents().size() : known.configured(),
-                PeerStatusRows.of(
-                        open == null ? List.of() : open.peers(), known.counting(), reports.all(), System.nanoTime()),
+                PeerStatusRows.of(open == null ? List.of() : open.peers(), known, reports.all(), System.nanoTime()),
                 requests.all(),
-                counters.all());
+                counters.all(),
+                !countsMembers() || known.configured() < 2 || membership.list().confirmed(),
+                current.config().signAdverts() == HoldfastConfig.SignAdverts.AUTO
+                        && membership.list().signing() != MemberList.Signing.REQUIRED);
     }
 
     private void closeChannel() {

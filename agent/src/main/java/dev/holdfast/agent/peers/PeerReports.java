@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the latest report of each agent, and which agents are temporarily away. */
@@ -57,6 +58,11 @@ public final class PeerReports {
             handedOver.keySet().retainAll(expected);
             engineDownSince.keySet().retainAll(expected);
         }
+    }
+
+    /** Drops everything about an agent that is no member any more. */
+    synchronized void forget(String agent) {
+        Stream.of(reports, left, handedOver, engineDownSince).forEach(table -> table.remove(agent));
     }
 
     /** Records that an agent is shutting down, or that it has handed over its address at an operator's request. */

@@ -47,7 +47,12 @@ public record PeerRequestRouter(
                     PeerRequest.Tokens _,
                     PeerRequest.Inventory _ -> others.answer(from, request);
             // PeerMessenger answers these itself.
-            case PeerRequest.Leaving _, PeerRequest.HandedOver _ ->
+            case PeerRequest.Leaving _,
+                    PeerRequest.Members _,
+                    PeerRequest.Settings _,
+                    PeerRequest.Join _,
+                    PeerRequest.Vote _,
+                    PeerRequest.HandedOver _ ->
                 new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
         };
     }

@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
 final class PeerStatusRows {
     private PeerStatusRows() {}
 
-    static List<PeersStatus.Peer> of(
-            List<PeerState> states, Set<InetSocketAddress> counting, List<Heard> heard, long nowNanos) {
+    static List<PeersStatus.Peer> of(List<PeerState> states, ConfiguredPeers known, List<Heard> heard, long nowNanos) {
+        Set<InetSocketAddress> counting = known.counting();
         Map<String, Heard> reports =
                 heard.stream().collect(Collectors.toMap(one -> one.report().agent(), Function.identity()));
         Map<String, PeersStatus.Peer> rows = new TreeMap<>();
@@ -31,7 +31,7 @@ final class PeerStatusRows {
                 .sorted(Comparator.comparing((PeerState state) -> !counting.contains(state.address()))
                         .thenComparing(state -> !state.connected()))
                 .forEach(state -> {
-                    String name = state.name() == null ? "" : state.name();
+                    String name = state.name() == null ? known.nameAt(state.address()) : state.name();
                     rows.putIfAbsent(
                             name.isEmpty() ? " " + text(state.address()) : name,
                             row(
@@ -45,6 +45,10 @@ final class PeerStatusRows {
                 });
         reports.forEach((name, report) -> rows.putIfAbsent(
                 name, row(name, "", false, false, Optional.of(report), "its address is unknown", nowNanos)));
+        known.members()
+                .forEach(member -> rows.putIfAbsent(
+                        member.name(),
+                        row(member.name(), "", true, false, Optional.empty(), "its address is unknown", nowNanos)));
         return List.copyOf(rows.values());
     }
 

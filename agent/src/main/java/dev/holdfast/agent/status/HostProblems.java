@@ -10,6 +10,7 @@ import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
+import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.swarm.services.ServiceHealth;
@@ -17,6 +18,7 @@ import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,6 +34,9 @@ import java.util.stream.Stream;
 /** Finds the problems of this host in its agent's status. Has no side effects. */
 public final class HostProblems {
     private static final String DOCTOR = "sudo holdfast doctor";
+
+    private static final Set<RejectReason> OTHER_SECRET =
+            EnumSet.of(RejectReason.HMAC_MISSING, RejectReason.HMAC_BAD, RejectReason.HMAC_UNKNOWN_KEY);
 
     /** A manager that returns needs up to a minute. */
     private static final Duration MAX_START = Duration.ofMinutes(2);
@@ -56,6 +61,8 @@ public final class HostProblems {
     /** The kinds that this class can find. */
     public static final Set<ProblemKind> KINDS = EnumSet.of(
             ProblemKind.ADVERTS_REFUSED,
+            ProblemKind.ADVERTS_UNSIGNED,
+            ProblemKind.MEMBERS_UNCONFIRMED,
             ProblemKind.ADDRESS_CONFLICT,
             ProblemKind.INSTANCE_FAULT,
             ProblemKind.CLOCK_SKEW,
@@ -89,6 +96,7 @@ public final class HostProblems {
         HostProblems found = new HostProblems(status);
         status.instances().forEach(instance -> found.checkInstance(instance.vrrp(), instance.trackers()));
         found.checkConfiguration(status.configuration());
+        found.checkMembers(status.peers());
         status.hooks()
                 .failing()
                 .forEach(hook -> found.add(
@@ -109,6 +117,32 @@ public final class HostProblems {
 
     private void add(ProblemKind kind, String subject, String text, String remedy) {
         problems.add(new Problem(kind, subject, text, remedy));
+    }
+
+    private void checkMembers(PeersStatus peers) {
+        if (peers.awaitsSigning()
+                && status.instances().stream()
+                        .anyMatch(instance -> instance.vrrp()
+                                .spec()
+                                .hmac()
+                                .filter(hmac -> hmac.mode() == HmacMode.ENFORCE)
+                                .isEmpty())) {
+            add(
+                    ProblemKind.ADVERTS_UNSIGNED,
+                    "adverts",
+                    "adverts need no signature yet, so any device on the network can take the address",
+                    "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have run holdfast join");
+        }
+        if (!peers.confirmed()
+                && status.swarm()
+                        .filter(swarm -> swarm.mode() == HealMode.QUORUM)
+                        .isPresent()) {
+            add(
+                    ProblemKind.MEMBERS_UNCONFIRMED,
+                    "members",
+                    "too few hosts have confirmed the last change of members, so policy quorum does not heal",
+                    "sudo holdfast forget --force HOST   # only if all silent hosts stay off; otherwise start them");
+        }
     }
 
     private void checkInstance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
@@ -141,7 +175,10 @@ public final class HostProblems {
                         sender.host().toString(),
                         describeRefusal(sender, name) + ", so " + status.node() + " does not hear it and both may hold "
                                 + summarize(vrrp.spec().addresses()),
-                        "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts"));
+                        status.peers().on() && OTHER_SECRET.contains(sender.reason())
+                                ? "sudo holdfast join THIS_HOST   # on " + sender.host() + ", if that host is yours"
+                                : "sudoedit " + status.configuration().file()
+                                        + "   # use the same settings on both hosts"));
         vrrp.clock()
                 .ifPresent(clock -> add(
                         ProblemKind.CLOCK_SKEW,

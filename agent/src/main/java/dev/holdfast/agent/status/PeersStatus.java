@@ -14,6 +14,8 @@ import java.util.Optional;
  * @param peers the others that are configured, found or heard
  * @param requests what was asked of others: by type, and by result {@code answered}, {@code refused} or {@code no-answer}
  * @param refused what was refused, by reason
+ * @param confirmed false while a change of members lacks a majority
+ * @param awaitsSigning whether {@code holdfast sign} is still to be run, or to finish
  */
 public record PeersStatus(
         boolean on,
@@ -21,7 +23,9 @@ public record PeersStatus(
         int configured,
         List<Peer> peers,
         Map<String, Map<String, Long>> requests,
-        Map<PeerRefusal, Long> refused) {
+        Map<PeerRefusal, Long> refused,
+        boolean confirmed,
+        boolean awaitsSigning) {
     /** What an agent without a secret can't do. */
     public static final String LACKS =
             "This agent has no secret, so it talks to no other agent: it shows only this host,"
@@ -32,8 +36,8 @@ public record PeersStatus(
             "sudo holdfast token   # on one host\nsudo holdfast join ADDRESS   # on each other host, with the address of the first";
 
     /** There is no channel. */
-    public static final PeersStatus OFF =
-            new PeersStatus(false, "no secret is configured (holdfast.peers.secret)", 0, List.of(), Map.of(), Map.of());
+    public static final PeersStatus OFF = new PeersStatus(
+            false, "no secret is configured (holdfast.peers.secret)", 0, List.of(), Map.of(), Map.of(), true, false);
 
     /** Copies the collections. */
     public PeersStatus {

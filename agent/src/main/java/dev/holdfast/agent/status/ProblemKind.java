@@ -11,6 +11,10 @@ public enum ProblemKind {
     ADDRESS_CONFLICT(Severity.ERROR),
     /** The adverts of another host are refused, so that both may hold the address. */
     ADVERTS_REFUSED(Severity.ERROR),
+    /** The hosts share a secret, but still accept adverts from anybody. */
+    ADVERTS_UNSIGNED(Severity.WARNING),
+    /** A change of members lacks a majority, so policy quorum can't heal. */
+    MEMBERS_UNCONFIRMED(Severity.WARNING),
     /** No host holds the address. */
     NO_MASTER(Severity.ERROR),
     /** No other host could take over the address from its MASTER. */

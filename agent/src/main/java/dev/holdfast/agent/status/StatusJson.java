@@ -191,6 +191,8 @@ public final class StatusJson {
                 .put("enabled", peers.on())
                 .put("detail", peers.detail())
                 .put("configured", peers.configured())
+                .put("confirmed", peers.confirmed())
+                .put("awaitsSigning", peers.awaitsSigning())
                 .put("connected", peers.connected());
         ArrayNode agents = node.putArray("agents");
         peers.peers()

@@ -3,7 +3,6 @@ package dev.holdfast.agent.init;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
@@ -282,38 +281,12 @@ class InitConfigFileTest {
     }
 
     /** What the agent of 10.0.0.9 answers; 10.0.0.61 is off. */
-    private static final String CLUSTER = """
-            {"agents": [
-              {"address": "this host", "self": true, "status": {"node": "cube09", "addresses": ["10.0.0.9", "10.9.0.9"],
-                "instances": [{"priority": 100, "addresses": ["10.0.0.70/22"]}]}},
-              {"address": "10.9.0.62", "status": {"node": "cube02", "addresses": ["10.9.0.62", "10.0.0.62"],
-                "instances": [{"priority": 30, "addresses": ["10.0.0.7/22"]}, {"priority": 80, "addresses": ["10.0.0.70/22"]}]}},
-              {"address": "10.0.0.61", "error": "connection refused"}
-            ]}
-            """;
-
-    @Test
-    void whatTheAgentOfTheMasterKnowsGivesPriorityAndPeers() throws Exception {
-        ObservedAdvert master = new ObservedAdvert(IpAddress.parse("10.0.0.9"), 51, 100, Set.of());
-        IpAddress vip = IpAddress.parse("10.0.0.70");
-        List<OtherHost> known = OtherHost.read(new ObjectMapper().readTree(CLUSTER), vip);
-
-        assertThat(known).extracting(OtherHost::name).containsExactly("cube09", "cube02", "");
-        assertThat(InitDefaults.priorityBelow(master, known, ETH0)).isEqualTo(70);
-        assertThat(InitDefaults.peers(master, known, ETH0))
-                .extracting(IpAddress::toString)
-                .containsExactly("10.0.0.9", "10.0.0.60", "10.0.0.61", "10.0.0.62");
-        // keepalived tells nothing.
-        assertThat(InitDefaults.peers(master, List.of(), ETH0)).isEmpty();
-        assertThat(OtherHost.read(new ObjectMapper().readTree("[1]"), vip)).isEmpty();
-    }
-
     @ParameterizedTest
     @CsvSource({"100, 10.0.0.61, 89", "100, 10.0.0.62, 88", "255, 10.0.0.60, 245", "12, 10.0.0.65, 1"})
     void whoJoinsIsBelowTheMasterAndUnlikeTheNextOne(int master, String own, int priority) {
         InterfaceInfo card = card("eth0", true, "fe80::1/64", own + "/24");
         assertThat(InitDefaults.priorityBelow(
-                        new ObservedAdvert(IpAddress.parse("10.0.0.9"), 51, master, Set.of()), List.of(), card))
+                        new ObservedAdvert(IpAddress.parse("10.0.0.9"), 51, master, Set.of()), card))
                 .isEqualTo(priority);
     }
 }

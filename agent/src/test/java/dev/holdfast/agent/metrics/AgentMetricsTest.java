@@ -290,7 +290,9 @@ class AgentMetricsTest {
                                 new PeersStatus.Peer(
                                         "", "10.0.0.3:9652", true, false, Optional.empty(), false, "", "")),
                         Map.of("report", Map.of("answered", 7L)),
-                        Map.of(PeerRefusal.WRONG_SECRET, 8L)),
+                        Map.of(PeerRefusal.WRONG_SECRET, 8L),
+                        true,
+                        false),
                 new AgentStatus.ProcessCounters(1, 2, 3, 4, 5, true, Map.of(HttpRefusal.SLOW_READER, 6L)),
                 List.of());
     }

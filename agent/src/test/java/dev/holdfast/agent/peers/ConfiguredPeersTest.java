@@ -3,6 +3,8 @@ package dev.holdfast.agent.peers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.swarm.peer.Member;
+import dev.holdfast.swarm.peer.MemberList;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Arrays;
@@ -26,12 +28,24 @@ class ConfiguredPeersTest {
         return Arrays.stream(literals).map(ConfiguredPeersTest::ip).toList();
     }
 
-    private static ConfiguredPeers directory(List<InetAddress> unicast, List<InetAddress> swarm, String... agents) {
+    private static ConfiguredPeers directory(List<InetAddress> members, List<InetAddress> swarm, String... agents) {
         PeersConfig config = new PeersConfig(
                 at("0.0.0.0"),
                 List.of(),
                 Arrays.stream(agents).map(ConfiguredPeersTest::at).toList());
-        return ConfiguredPeers.of(config, unicast, swarm, address -> SELF.contains(address.getAddress()));
+        MemberList list = members.isEmpty()
+                ? MemberList.EMPTY
+                : MemberList.EMPTY.join(
+                        "b",
+                        new Member.Details(
+                                members.stream()
+                                        .map(InetAddress::getHostAddress)
+                                        .toList(),
+                                PeersConfig.PORT,
+                                List.of(),
+                                100,
+                                false));
+        return ConfiguredPeers.of(config, "a", list, swarm, address -> SELF.contains(address.getAddress()));
     }
 
     @Test
@@ -59,17 +73,16 @@ class ConfiguredPeersTest {
     }
 
     @Test
-    void withoutAListUnicastPeersCountOncePerHost() {
-        ConfiguredPeers found = directory(ips("10.0.0.2", "10.0.0.3", "fd00::2", "fd00::3"), ips("10.0.0.9"));
-        assertThat(found.configured()).isEqualTo(3);
-        assertThat(found.counting()).containsExactlyInAnyOrder(at("10.0.0.2"), at("10.0.0.3"));
-        assertThat(directory(ips("fd00::2"), List.of()).configured()).isEqualTo(2);
+    void withoutAListAMemberCountsOnceAndIsAskedAtAllItsAddresses() {
+        ConfiguredPeers found = directory(ips("10.0.0.2", "fd00::2", "fe80::2"), ips("10.0.0.9"));
+        assertThat(found.configured()).isEqualTo(2);
+        assertThat(found.counting()).containsExactlyInAnyOrder(at("10.0.0.2"), at("fd00::2"));
     }
 
     @Test
-    void withNeitherNobodyCountsWhoeverIsFound() {
+    void withNeitherOnlyThisAgentCountsWhoeverIsFound() {
         ConfiguredPeers found = directory(List.of(), ips("10.0.0.2"));
-        assertThat(found.configured()).isZero();
+        assertThat(found.configured()).isOne();
         assertThat(found.counting()).isEmpty();
         assertThat(found.all()).containsExactly(at("10.0.0.2"));
     }

@@ -3,14 +3,20 @@ package dev.holdfast.agent.peers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.agent.config.SharedSettings;
 import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.Member;
+import dev.holdfast.swarm.peer.MemberList;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
@@ -19,8 +25,10 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,6 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Three agents on loopback, as healing sees them through the port. */
 @Timeout(120)
@@ -41,6 +50,11 @@ class PeerMessengerTest {
 
     private final List<PeerMessenger> links = new ArrayList<>();
     private final List<InetSocketAddress> addresses = new ArrayList<>();
+
+    private final Map<String, Membership> memberships = new HashMap<>();
+
+    @TempDir
+    Path state;
 
     @BeforeEach
     void start() throws IOException {
@@ -79,7 +93,27 @@ class PeerMessengerTest {
                 null);
     }
 
-    private static PeerMessenger link(String name) {
+    private record Loopback(int port) implements PeerMessenger.ThisHost {
+        @Override
+        public Member.Details follow(MemberList list) {
+            return new Member.Details(List.of(HERE.getHostAddress()), port, List.of(), 100, false);
+        }
+
+        @Override
+        public Set<InetAddress> masters() {
+            return Set.of();
+        }
+
+        @Override
+        public SharedSettings settings() throws ConfigException {
+            return SharedSettings.parse("holdfast {}");
+        }
+    }
+
+    private PeerMessenger link(String name) {
+        PinnedAgentKeys keys = new PinnedAgentKeys(null);
+        Membership membership = new Membership(() -> StateFolder.in(state.resolve(name)), keys);
+        memberships.put(name, membership);
         PeerRequestHandler unknown = (_, _) ->
                 new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
         return new PeerMessenger(
@@ -88,7 +122,9 @@ class PeerMessengerTest {
                 () -> report(name),
                 () -> Set.of(HERE),
                 Set::of,
-                new PinnedAgentKeys(null));
+                keys,
+                membership,
+                new Loopback(addresses.get(Math.max(0, NAMES.indexOf(name))).getPort()));
     }
 
     private void apply(int index, ClusterSecret... secrets) {
@@ -222,5 +258,42 @@ class PeerMessengerTest {
                 Set.of());
         await().atMost(SOON).until(() -> link.roster().silent().toString().contains("self"));
         await().during(Duration.ofSeconds(3)).atMost(SOON).until(() -> link.configured() == 2);
+    }
+
+    @Test
+    void onlyAgentsWithTheSameConfirmedMembersAreAskedForAPromise() {
+        for (int i = 0; i < NAMES.size(); i++) {
+            links.get(i)
+                    .apply(
+                            NAMES.get(i),
+                            new PeersConfig(
+                                    addresses.get(i),
+                                    List.of(SECRET),
+                                    List.of(),
+                                    addresses,
+                                    HoldfastConfig.SignAdverts.AUTO),
+                            List.of(),
+                            Set.of());
+        }
+        PeerMessenger a = links.getFirst();
+        PeerRequest.Promise promise = new PeerRequest.Promise("id", 1, 0, "node", "", StateVersion.NONE, 3);
+        // Here, healing answers every request with this refusal.
+        await().atMost(SOON).untilAsserted(() -> {
+            assertThat(a.configured()).isEqualTo(3);
+            assertThat(a.ask("b", promise, SOON).objection()).startsWith("unknown-request");
+        });
+        assertThat(a.ask("b", new PeerRequest.Vote("other members", promise), SOON)
+                        .objection())
+                .startsWith("peers-differ");
+
+        // Three hosts that never answer: the three that do are no majority any more.
+        MemberList more = memberships.get("a").list();
+        for (int port = 1; port <= 3; port++) {
+            more = more.join("new" + port, new Loopback(port).follow(more));
+        }
+        memberships.get("a").merge("c", more);
+        await().atMost(SOON).until(() -> links.get(1).configured() == 6);
+        assertThat(a.ask("b", promise, SOON).objection()).startsWith("peers-differ");
+        assertThat(a.status().confirmed()).isFalse();
     }
 }

@@ -119,4 +119,20 @@ public sealed interface PeerReply {
             ABSENT
         }
     }
+
+    /** The peer's member list, after it has merged the caller's. */
+    record Members(MemberList theirs) implements PeerReply {}
+
+    /**
+     * What a new host needs to know.
+     *
+     * @param lines the settings that the hosts share, in HOCON
+     * @param running the members that answer now, with the peer itself
+     */
+    record Settings(List<String> lines, MemberList members, List<String> running) implements PeerReply {
+        public Settings {
+            lines = List.copyOf(lines);
+            running = List.copyOf(running);
+        }
+    }
 }

@@ -115,4 +115,20 @@ public sealed interface PeerRequest {
      * Asks the agent with the newer copy to heal as if it were MASTER, for 15 s. Answered with {@link PeerReply.Done}.
      */
     record Heal() implements PeerRequest {}
+
+    /** Exchanges the member lists: answered with {@link PeerReply.Members}. */
+    record Members(MemberList mine) implements PeerRequest {}
+
+    /** Asks what a new host needs to know: answered with {@link PeerReply.Settings}. */
+    record Settings() implements PeerRequest {}
+
+    /** Adds a new or reinstalled host to the members: answered with {@link PeerReply.Done}. */
+    record Join(String name, Member.Details details) implements PeerRequest {}
+
+    /**
+     * A {@link Promise} that only an agent with the same members may give.
+     *
+     * @param members the checksum of {@link MemberList#version()}
+     */
+    record Vote(String members, Promise promise) implements PeerRequest {}
 }

@@ -7,7 +7,6 @@ import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.net.IpAddress;
-import dev.holdfast.vrrp.wire.Authentication;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -93,9 +92,7 @@ final class SpecCheck {
             errors.add(
                     spec.name() + ": the lifetime of its addresses must be whole seconds, not " + spec.vipLifetime());
         }
-        if (spec.hmac().isPresent() && !(spec.authentication() instanceof Authentication.None)) {
-            errors.add(spec.name() + ": either an HMAC or a password of version 2, not both");
-        }
+
         boolean mixed = spec.addresses().stream().anyMatch(vip -> vip.address().family() != spec.family())
                 || spec.transport()
                         .source()

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param followsInterface whether the instance is in FAULT while its interface is down or without a carrier
  * @param vipLifetime how long the kernel keeps the addresses without a renewal, whole seconds; zero: for ever
  * @param announcements how the addresses are announced
- * @param hmac signs and verifies the adverts, of either version; not together with an authentication of version 2
+ * @param hmac signs and verifies the adverts, of either version
  * @param rivals how a MASTER answers other MASTERs
  * @param receiveChecks what else is checked of adverts
  * @param v3ChecksumAsV2 whether the checksum of version 3 over IPv4 leaves out the pseudo-header, as some routers want
@@ -76,6 +76,37 @@ public record InstanceSpec(
     public InstanceSpec {
         addresses = List.copyOf(addresses);
         excludedAddresses = List.copyOf(excludedAddresses);
+    }
+
+    /** The same instance, whose adverts go to other peers or are signed in another way. */
+    public InstanceSpec with(Transport newTransport, Optional<HmacSettings> newHmac) {
+        return new InstanceSpec(
+                name,
+                interfaceName,
+                virtualRouterId,
+                version,
+                family,
+                priority,
+                advertInterval,
+                downTimerAdverts,
+                initialState,
+                preempt,
+                preemptDelay,
+                addresses,
+                excludedAddresses,
+                newTransport,
+                authentication,
+                routing,
+                promoteSecondaries,
+                followsInterface,
+                vipLifetime,
+                announcements,
+                newHmac,
+                rivals,
+                receiveChecks,
+                v3ChecksumAsV2,
+                number,
+                virtualMac);
     }
 
     /** The identity of the virtual router, independent of the name; unique on a host. */

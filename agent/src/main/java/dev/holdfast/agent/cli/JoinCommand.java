@@ -1,0 +1,211 @@
+package dev.holdfast.agent.cli;
+
+import dev.holdfast.agent.config.ConfigLoader;
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.config.SharedSettings;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.init.ConfigDraft;
+import dev.holdfast.agent.init.HostSurvey;
+import dev.holdfast.agent.init.InitRefusedException;
+import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
+import dev.holdfast.agent.init.JoinClient;
+import dev.holdfast.agent.init.JoinPlan;
+import dev.holdfast.agent.log.LogSetup;
+import dev.holdfast.agent.peers.ClusterAdverts;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.peer.PeerChannel;
+import dev.holdfast.swarm.peer.Member;
+import dev.holdfast.swarm.peer.MemberList;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+
+/** {@code holdfast join}: makes this host a member of a running cluster. */
+record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
+    private static final int MAX_TOKEN_BYTES = 4096;
+
+    @Override
+    public CommandSpec spec() {
+        return CommonOptions.command(
+                        "join",
+                        "Adds this host to a cluster, also after a reinstall. Fetches the settings if it has none.")
+                .addPositional(CommonOptions.argument(
+                        "ADDRESS", "1", "any host of the cluster, or its virtual address; may end in :PORT"))
+                .addOption(CommonOptions.path(
+                        "--token-file", "FILE", "has the token; - for standard input (default: asks)"))
+                .addOption(CommonOptions.option(
+                        "--node", "NAME", "this host's name in the cluster (default: the host name)"))
+                .addOption(CommonOptions.option(
+                        "--interface",
+                        "NAME",
+                        "the network interface (default: the one in the network of the address)"))
+                .addOption(OptionSpec.builder("--priority")
+                        .paramLabel("N")
+                        .type(Integer.class)
+                        .description("1..254 (default: below all other hosts)")
+                        .build())
+                .addOption(
+                        CommonOptions.path("--output", "FILE", "the configuration (" + ConfigFileOptions.DEFAULT + ")"))
+                .addOption(CommonOptions.flag("--force", "replaces this host's settings with the cluster's"))
+                .addOption(CommonOptions.runDir());
+    }
+
+    @Override
+    public ExitCode run(ParseResult parsed) throws ControlException {
+        Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT);
+        boolean force = parsed.hasMatchedOption("--force");
+        try {
+            InetSocketAddress address = address(parsed.matchedPositionalValue(0, ""));
+            boolean keeps = !force && ConfigDraft.hasSettings(file);
+            if (file.toString().equals("-")) {
+                throw new IllegalArgumentException("--output needs a file, because the secret goes beside it");
+            }
+            if (keeps && (parsed.hasMatchedOption("--priority") || parsed.hasMatchedOption("--interface"))) {
+                throw new IllegalArgumentException(
+                        file + " has an interface and a priority already; edit it, or add --force");
+            }
+            if (keeps ? ConfigLoader.isKeepalived(file) : !force && Files.exists(keepalivedConf)) {
+                return output.failed(
+                        "this host has a keepalived.conf; take it over with holdfast init, then join. --force ignores it");
+            }
+            ClusterSecret secret = token(parsed);
+            LogSetup.silence(PeerChannel.class.getPackage());
+            try (JoinClient client = new JoinClient(address, secret)) {
+                join(parsed, client, secret, file, keeps);
+            }
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
+        } catch (InitRefusedException | EngineException | GeneralSecurityException e) {
+            return output.failed(e.getMessage() + ". Nothing was written");
+        } catch (ConfigException e) {
+            return output.refused(e);
+        } catch (IOException e) {
+            return output.failed(file + " can't be written: " + e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return output.failed("interrupted");
+        }
+        if (ReloadCommand.isRunning(parsed, file)) {
+            return new ReloadCommand(output).run(parsed);
+        }
+        output.out().println("To start Holdfast: sudo systemctl start holdfast");
+        return ExitCode.DONE;
+    }
+
+    private void join(ParseResult parsed, JoinClient client, ClusterSecret secret, Path file, boolean keeps)
+            throws InitRefusedException, InterruptedException, ConfigException, IOException {
+        PeerReply.Settings cluster = client.ask(new PeerRequest.Settings(), PeerReply.Settings.class);
+        SharedSettings shared = SharedSettings.parse(String.join("\n", cluster.lines()));
+        HostSurvey host = HostSurvey.withoutDocker();
+        JoinPlan plan = new JoinPlan(cluster.members(), cluster.running(), host);
+        if (cluster.members().entry(client.member()).filter(plan::isHere).isPresent()) {
+            throw new InitRefusedException(InitRefusal.ADDRESS_IS_HERE, "that is this host; name another one");
+        }
+        HoldfastConfig before = keeps ? ConfigLoader.loadForCheck(file).config() : shared.load();
+        if (keeps) {
+            JoinPlan.requireSameRouter(before, shared.load());
+        }
+        String wanted = parsed.matchedOptionValue("--node", before.node());
+        String name = plan.name(wanted, parsed.hasMatchedOption("--node"));
+        String text = keeps
+                ? Files.readString(file)
+                : "# Holdfast: the settings of " + client.member()
+                        + ", for this host. After a change: sudo holdfast reload\n"
+                        + plan.settings(shared, name, option(parsed, "--interface"), option(parsed, "--priority"))
+                                .text();
+        boolean signed = cluster.members().signing() == MemberList.Signing.REQUIRED;
+        try (ConfigDraft draft = new ConfigDraft(file, text)) {
+            if (!name.equals(before.node())) {
+                draft.set("node", name);
+            }
+            if (!before.peers().secrets().contains(secret)) {
+                draft.setSecret(secret);
+            }
+            draft.set("peers.seeds", plan.seeds(name));
+            if (before.peers().signAdverts() != HoldfastConfig.SignAdverts.NEVER) {
+                draft.set("peers.sign-adverts", signed ? "always" : "auto");
+            }
+            LoadedConfig checked = draft.check();
+            output.warnings(ConfigDraft.warnings(checked));
+            Member.Details details = ClusterAdverts.describe(checked.config(), host.cards(), List.of(), signed);
+            if (details.addresses().isEmpty() && !keeps) {
+                throw new InitRefusedException(
+                        InitRefusal.NO_LINK,
+                        "this host has no address on the cluster's interface; name the right one: --interface NAME");
+            }
+            var _ = client.ask(new PeerRequest.Join(name, details), PeerReply.Done.class);
+            draft.commit(keeps ? ConfigDraft.isPrivate(file) : text.contains("authentication"));
+            output.out()
+                    .println("Joined as " + name + ", with the priority " + details.priority() + ". "
+                            + (keeps ? "Kept the settings in " : "Wrote ") + file + ".");
+        }
+        if (!name.equals(wanted)) {
+            output.err()
+                    .println("warning: a host at another address is called " + wanted
+                            + " too. If this one replaces it, join again with --node " + wanted);
+        }
+        if (!before.peers().agents().isEmpty()) {
+            output.err().println("warning: peers.agents says who counts; it must list this host, on every host");
+        }
+        if (!signed) {
+            output.out().println("The adverts are not signed yet. When the last host has joined: sudo holdfast sign");
+        }
+    }
+
+    private static <T> Optional<T> option(ParseResult parsed, String name) {
+        return Optional.ofNullable(parsed.matchedOptionValue(name, null));
+    }
+
+    private static InetSocketAddress address(String text) throws InitRefusedException {
+        Matcher withPort = Pattern.compile("(\\[.+]|[^:]+):(\\d{1,5})").matcher(text);
+        InetSocketAddress address = withPort.matches()
+                ? new InetSocketAddress(withPort.group(1), Integer.parseInt(withPort.group(2)))
+                : new InetSocketAddress(text, PeersConfig.PORT);
+        if (address.isUnresolved()) {
+            throw new InitRefusedException(InitRefusal.UNREACHABLE, "that is neither an address nor a known host name");
+        }
+        return address;
+    }
+
+    private ClusterSecret token(ParseResult parsed) throws InitRefusedException {
+        Path from = parsed.matchedOptionValue("--token-file", null);
+        String text;
+        if (from == null) {
+            text = output.terminal()
+                    .askSecret("The token (sudo holdfast token prints it on the other host): ")
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            "the token is missing: --token-file FILE, or - for standard input"));
+        } else {
+            try (InputStream in = from.toString().equals("-") ? System.in : Files.newInputStream(from)) {
+                text = new String(in.readNBytes(MAX_TOKEN_BYTES), StandardCharsets.UTF_8);
+            } catch (IOException e) {
+                // Without the name: it may be the token itself.
+                throw new InitRefusedException(InitRefusal.WRONG_TOKEN, "the file of --token-file can't be read");
+            }
+        }
+        try {
+            return ClusterSecret.parse(text.strip());
+        } catch (IllegalArgumentException e) {
+            throw new InitRefusedException(
+                    InitRefusal.WRONG_TOKEN, "that is not a token; print it on the other host: sudo holdfast token");
+        }
+    }
+}

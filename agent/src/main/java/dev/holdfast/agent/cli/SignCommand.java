@@ -1,0 +1,47 @@
+package dev.holdfast.agent.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.control.ControlClient;
+import dev.holdfast.agent.control.ControlException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
+
+/** {@code holdfast sign}. A BACKUP is silent, so only the operator knows that the last keepalived is gone. */
+record SignCommand(Output output) implements Subcommand {
+    @Override
+    public CommandSpec spec() {
+        return CommonOptions.command("sign", "Signs the adverts of all hosts, once the last keepalived is gone.")
+                .addOption(CommonOptions.flag("--yes", "does not ask whether all hosts have joined"))
+                .addOption(CommonOptions.runDir());
+    }
+
+    @Override
+    public ExitCode run(ParseResult parsed) throws ControlException {
+        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed));
+        if (!parsed.hasMatchedOption("--yes")) {
+            JsonNode status = agent.ask("status");
+            String members = Stream.concat(
+                            Stream.of(status.path("node")),
+                            status.at("/peers/agents").valueStream().map(peer -> peer.path("name")))
+                    .map(JsonNode::asText)
+                    .filter(name -> !name.isEmpty())
+                    .collect(Collectors.joining(", "));
+            output.out()
+                    .println("Joined: " + members
+                            + ". Any other host would no longer hear them, and take the address too.");
+            output.out().flush();
+            if (!output.terminal()
+                    .ask("Are these all hosts? [no]: ")
+                    .orElse("")
+                    .strip()
+                    .matches("(?i)y(es)?")) {
+                return output.failed("nothing was changed; if these are all hosts: sudo holdfast sign --yes");
+            }
+        }
+        agent.ask("sign");
+        output.out().println("In a few seconds all hosts sign their adverts, and refuse all others.");
+        return ExitCode.DONE;
+    }
+}

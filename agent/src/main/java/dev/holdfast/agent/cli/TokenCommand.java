@@ -1,0 +1,61 @@
+package dev.holdfast.agent.cli;
+
+import dev.holdfast.agent.config.ConfigLoader;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.init.ConfigDraft;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.peer.ClusterSecret;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
+
+/** {@code holdfast token}. Standard output gets the token alone, so that it can be piped into {@code join}. */
+record TokenCommand(Output output) implements Subcommand {
+    @Override
+    public CommandSpec spec() {
+        return CommonOptions.command("token", "Prints the token for holdfast join. Makes one if this host has none.")
+                .addOption(CommonOptions.path(
+                        "-c",
+                        "FILE",
+                        "the configuration (default: the running agent's, or " + ConfigFileOptions.DEFAULT + ")"))
+                .addOption(CommonOptions.runDir());
+    }
+
+    @Override
+    public ExitCode run(ParseResult parsed) throws ControlException {
+        Path file = parsed.hasMatchedOption("-c")
+                ? parsed.matchedOptionValue("-c", ConfigFileOptions.DEFAULT)
+                : ReloadCommand.runningFile(parsed).orElse(ConfigFileOptions.DEFAULT);
+        try {
+            if (!ConfigDraft.hasSettings(file) || ConfigLoader.isKeepalived(file)) {
+                return output.failed(file + " is not a configuration of Holdfast; run holdfast init first");
+            }
+            List<ClusterSecret> secrets =
+                    ConfigLoader.load(file).config().peers().secrets();
+            if (!secrets.isEmpty()) {
+                output.out().println(secrets.getFirst().token());
+                return ExitCode.DONE;
+            }
+            ClusterSecret secret = ClusterSecret.random();
+            try (ConfigDraft draft = new ConfigDraft(file, Files.readString(file))) {
+                draft.setSecret(secret);
+                var _ = draft.check();
+                draft.commit(ConfigDraft.isPrivate(file));
+            }
+            output.err()
+                    .println(
+                            "This host had no secret, so it has a new one. On each other host: sudo holdfast join THIS_HOST");
+            output.out().println(secret.token());
+            return ReloadCommand.isRunning(parsed, file)
+                    ? new ReloadCommand(new Output(output.err(), output.err(), output.terminal())).run(parsed)
+                    : ExitCode.DONE;
+        } catch (ConfigException e) {
+            return output.refused(e);
+        } catch (IOException e) {
+            return output.failed(file + " can't be read or changed; use sudo: " + e);
+        }
+    }
+}

@@ -1,0 +1,240 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.lab.Router.Mode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Hosts become one cluster by the commands that a user types, and never make a second MASTER on the way. */
+@EndToEnd
+@Execution(ExecutionMode.CONCURRENT)
+@Order(3)
+class JoinTest {
+    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final String FILE = "holdfast.conf";
+    private static final String SECRET = "holdfast.secret";
+
+    private static Command.Output holdfast(Host host, String arguments) {
+        return host.run(
+                SOON,
+                "sh",
+                "-c",
+                AgentProcess.executable() + " " + arguments + " --output "
+                        + host.folder().resolve(FILE));
+    }
+
+    private static AgentProcess init(Host host, String options, Lab lab) {
+        holdfast(host, "init --vip " + Router.VIP + " " + options).orThrow();
+        AgentProcess agent = start(host);
+        lab.awaitSoleHolder(host, Router.VIP, SOON);
+        return agent;
+    }
+
+    private static Command.Output join(Host host, String arguments, String token) {
+        return holdfast(
+                host, "join " + arguments + " --run-dir run --token-file - <" + host.writeSecret("token", token));
+    }
+
+    private static AgentProcess joined(Host host, String address, String token) {
+        join(host, address + " --node " + host.name(), token).orThrow();
+        return start(host);
+    }
+
+    private static AgentProcess start(Host host) {
+        return AgentProcess.start(host, host.read(FILE));
+    }
+
+    private static void awaitCluster(AgentProcess... agents) {
+        for (AgentProcess agent : agents) {
+            Await.untilEqual(
+                    "the members, connections, rows and confirmation on " + agent.host(),
+                    SOON,
+                    () -> {
+                        JsonNode peers = agent.status().path("peers");
+                        return List.of(
+                                peers.path("configured").asInt(),
+                                peers.path("connected").asInt(),
+                                peers.path("agents").size(),
+                                peers.path("confirmed").asBoolean());
+                    },
+                    List.of(agents.length, agents.length - 1, agents.length - 1, true));
+        }
+    }
+
+    /** Four adverts take as long as a BACKUP waits. */
+    private static void assertAlwaysBackup(AgentProcess... agents) {
+        String received = "holdfast_vrrp_adverts_received_total";
+        double[] before =
+                Stream.of(agents).mapToDouble(agent -> agent.metric(received)).toArray();
+        for (int i = 0; i < agents.length; i++) {
+            AgentProcess agent = agents[i];
+            double enough = before[i] + 4;
+            Await.until("adverts on " + agent.host(), SOON, () -> agent.metric(received) >= enough);
+            assertThat(agent.log()).doesNotContain("Entering MASTER");
+        }
+    }
+
+    private static void assertStrangerLoses(AgentProcess master, Mode mode, Lab lab) {
+        Host stranger = lab.host("x");
+        Keepalived keepalived = Keepalived.start(stranger, Router.of(mode, 255).keepalived(stranger));
+        Await.until(
+                "the stranger's adverts",
+                SOON,
+                () -> master.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") >= 2);
+        assertThat(master.log().substring(master.log().indexOf("Entering MASTER")))
+                .doesNotContain("Entering BACKUP");
+        assertThat(master.host().holds(Router.VIP)).isTrue();
+        keepalived.stop();
+    }
+
+    @Test
+    void afterInitAndJoinAStrangerCannotWin(Lab lab) {
+        AgentProcess a = init(lab.host("a"), "", lab);
+        Host second = lab.host("b");
+        String token = a.command("token");
+        assertThat(token).matches("[0-9a-f]{64}\n");
+
+        Command.Output wrong = join(second, Router.VIP, "0".repeat(64));
+        assertThat(wrong.exit()).isOne();
+        assertThat(wrong.err()).contains("wrong-token").hasLineCount(1);
+        assertThat(second.exec("ls", "-A")).doesNotContain("holdfast");
+
+        // Hosts of the lab share the machine's name, as those from one image do.
+        assertThat(join(second, Router.VIP, token).orThrow().out())
+                .startsWith("Joined as")
+                .contains("-2, with the priority 90");
+        assertThat(second.exec("stat", "-c", "%a", SECRET, FILE)).isEqualTo("600\n644\n");
+        AgentProcess b = start(second);
+        awaitCluster(a, b);
+        assertStrangerLoses(a, Mode.V2_MULTICAST, lab);
+        assertThat(b.log()).doesNotContain("Entering MASTER");
+        assertThat(a.log() + b.log() + a.status() + second.read(FILE)).doesNotContain(token.strip());
+        a.terminate();
+        lab.awaitSoleHolder(second, Router.VIP, SOON);
+    }
+
+    @Test
+    void aClosedPortIsNamedAndNothingIsWritten(Lab lab) {
+        Host b = lab.host("b");
+        Command.Output closed = join(b, lab.host("a").address(), "0".repeat(64));
+        assertThat(closed.exit()).isOne();
+        assertThat(closed.err()).contains("unreachable", "9652");
+        assertThat(b.exec("ls", "-A")).doesNotContain("holdfast");
+    }
+
+    @Test
+    @Tag("soak")
+    void withUnicastAHostIsAddedReinstalledAndRemovedByOneCommand(Lab lab) {
+        Host first = lab.host("a");
+        Host third = lab.host("c");
+        AgentProcess a = init(first, "--node a --peers " + first.address(), lab);
+        String token = a.command("token");
+        AgentProcess b = joined(lab.host("b"), first.address(), token);
+        awaitCluster(a, b);
+        AgentProcess c = joined(third, b.host().address(), token);
+        awaitCluster(a, b, c);
+        assertAlwaysBackup(b, c);
+        assertThat(a.tryCommand("forget", "c").err()).contains("host-runs");
+        assertThat(join(lab.host("d"), Router.VIP + " --node b", token).err()).contains("name-taken");
+
+        c.terminate();
+        third.exec("rm", "-r", "state", FILE, SECRET);
+        assertThat(join(third, Router.VIP + " --node c", token).orThrow().out()).contains("priority 80");
+        c.restart();
+        awaitCluster(a, b, c);
+
+        a.terminate();
+        lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
+        assertAlwaysBackup(c);
+        c.command("forget", "a");
+        awaitCluster(b, c);
+
+        // It was not gone after all.
+        a.restart();
+        awaitCluster(a, b, c);
+        lab.awaitSoleHolder(first, Router.VIP, SOON);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Router.VIP, "fd77::100/64"})
+    @Tag("soak")
+    void hostsWithTheSameFileAndSecretFindEachOther(String vip, Lab lab) {
+        List<Host> hosts = List.of(lab.host("a"), lab.host("b"), lab.host("c"));
+        hosts.forEach(Router::giveIpv6);
+        holdfast(hosts.getFirst(), "init --nodes a,b,c --vip " + vip).orThrow();
+        String file = hosts.getFirst().read(FILE);
+        awaitCluster(hosts.stream()
+                .map(host -> AgentProcess.start(host, file + "holdfast.node = " + host.name()))
+                .toArray(AgentProcess[]::new));
+    }
+
+    @Test
+    @Tag("soak")
+    void hostsThatEachRanInitBecomeOneClusterByJoin(Lab lab) {
+        Host second = lab.host("b");
+        holdfast(second, "init --node b --nodes b=90 --vip " + Router.VIP).orThrow();
+        AgentProcess a = init(lab.host("a"), "--node a", lab);
+        AgentProcess b = start(second);
+        Await.until(
+                "the advice", SOON, () -> b.status().path("problems").toString().contains("holdfast join"));
+        join(second, a.host().address(), a.command("token")).orThrow();
+        awaitCluster(a, b);
+        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+    }
+
+    @Test
+    @Tag("soak")
+    void hostsComeFromKeepalivedOneByOneAndEndSignedThoughAClockIsWrong(Lab lab) {
+        Host first = lab.host("a");
+        Host second = lab.host("b");
+        Host third = lab.host("c");
+        Keepalived keepalived =
+                Keepalived.start(third, Router.of(Mode.V2_PASS, 200).keepalived(third));
+        lab.awaitSoleHolder(third, Router.VIP, SOON);
+        AgentProcess a = AgentProcess.start(first, imported(first, 150));
+        AgentProcess b = AgentProcess.start(second, imported(second, 100), FakeClock.around(second));
+        FakeClock.set(second, Duration.ofDays(-400));
+        String token = a.command("token");
+        assertThat(a.command("token")).isEqualTo(token);
+        assertThat(join(second, first.address(), token).orThrow().out()).contains("priority 100. Kept", "Reloaded");
+        assertAlwaysBackup(a, b);
+        assertThat(a.tryCommand("status").out()).contains("adverts-unsigned", "holdfast sign");
+        assertThat(a.tryCommand("sign", "--yes").err()).contains("not-joined: " + third.address());
+
+        keepalived.stop();
+        lab.awaitSoleHolder(first, Router.VIP, SOON);
+        AgentProcess c = AgentProcess.start(third, imported(third, 50));
+        join(third, Router.VIP, token).orThrow();
+        awaitCluster(a, b, c);
+        assertThat(a.tryCommand("sign").exit()).isOne();
+        a.command("sign", "--yes");
+        for (AgentProcess agent : List.of(a, b, c)) {
+            Await.until("signed adverts", SOON, () -> !agent.status().toString().contains("adverts-unsigned"));
+        }
+        assertAlwaysBackup(b, c);
+        assertThat(a.log()).containsOnlyOnce("Entering MASTER");
+
+        // Also after a restart, with nobody to ask.
+        List.of(c, b, a).forEach(AgentProcess::terminate);
+        a.restart();
+        lab.awaitSoleHolder(first, Router.VIP, SOON);
+        assertStrangerLoses(a, Mode.V2_PASS, lab);
+    }
+
+    private static String imported(Host host, int priority) {
+        Path file = host.write("old.conf", Router.of(Mode.V2_PASS, priority).keepalived(host));
+        return host.exec(AgentProcess.executable().toString(), "import", file.toString()) + "\nholdfast.node = "
+                + host.name() + "\n";
+    }
+}
