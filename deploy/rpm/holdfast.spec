@@ -53,6 +53,7 @@ fi
 /usr/bin/holdfast
 /usr/lib/holdfast
 /usr/lib/systemd/system/holdfast.service
+/usr/share/holdfast
 /usr/lib/firewalld/services/holdfast.xml
 /usr/share/bash-completion/completions/holdfast
 %doc /usr/share/doc/holdfast

@@ -32,7 +32,7 @@ case ${1:-} in
     "$home/lib/setup" before-remove
     systemctl --quiet disable holdfast.service || true
     other_files | while read -r file; do rm -f "/$file"; done
-    rm -rf "$home" /usr/share/doc/holdfast
+    rm -rf "$home" /usr/share/holdfast /usr/share/doc/holdfast
     systemctl daemon-reload || true
     echo 'Holdfast is removed. /etc/holdfast and /var/lib/holdfast are still there.'
     exit 0

@@ -293,7 +293,7 @@ final class SwarmSupervisor implements AutoCloseable {
 
     private static ApiReply<String> runCommand(List<String> command) {
         AtomicReference<ScriptResult> result =
-                new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, "interrupted"));
+                new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, List.of("interrupted")));
         try {
             ScriptRunner.run(
                     new Command(command),

@@ -88,7 +88,7 @@ public final class Keywords {
     private static final String RELOAD = "a reload happens on HUP, at once, and a wrong file changes nothing";
     private static final String PEERS_ONLY = "unicast.peers-only; without it adverts from any sender are accepted";
     private static final String HOOKS =
-            "the hook of that name (notify: any) and its user; the user's primary group is used";
+            "the hook of that name (notify: any) and its user";
     private static final String PRIORITY_CHANGES =
             "notify-priority-changes; the FIFO and the event socket use keepalived's format";
     private static final String NO_BFD = "there is no BFD; adverts of 10 ms and more are possible with version 3";
@@ -162,7 +162,7 @@ public final class Keywords {
         carried(all, AUTH_HMAC, "the same, with - for _", "active_key", "time_window", "anti_replay", "mode");
         carried(all, VRRP_SCRIPT, "command; without a shell unless it uses one", "script");
         carried(all, VRRP_SCRIPT, "the same", "interval", "timeout", "weight", "rise", "fall");
-        partlyCarried(all, VRRP_SCRIPT, "user; the user's primary group is used", "user");
+        carried(all, VRRP_SCRIPT, "user", "user");
         carried(all, VRRP_SCRIPT, "init = down", "init_fail");
         group(all);
         carried(all, TRACK_FILE, "the same", "file", "weight");
@@ -195,7 +195,7 @@ public final class Keywords {
         carried(all, VRRP_SYNC_GROUP, "members", "group");
         carried(all, VRRP_SYNC_GROUP, "track.scripts, with weight and reverse", "track_script");
         carried(all, VRRP_SYNC_GROUP, "track.interfaces, with weight and reverse", "track_interface");
-        partlyCarried(
+        carried(
                 all, VRRP_SYNC_GROUP, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
         carried(all, VRRP_SYNC_GROUP, PRIORITY_CHANGES, "notify_priority_changes");
         carried(
@@ -218,10 +218,10 @@ public final class Keywords {
                 GLOBAL_DEFS,
                 "a comment, because it is often the same on all nodes; set holdfast.node",
                 "router_id");
-        partlyCarried(
+        carried(
                 all,
                 GLOBAL_DEFS,
-                "user of all scripts and hooks, without it keepalived_script if there is such a user; the user's primary group is used",
+                "user of all scripts and hooks, without it keepalived_script if there is such a user",
                 "script_user");
         announcements(all, GLOBAL_DEFS, "vrrp_");
         carried(all, GLOBAL_DEFS, "announce.arp-interval", "vrrp_garp_interval");
@@ -261,9 +261,9 @@ public final class Keywords {
                 "vrrp_rlimit_rttime",
                 "vrrp_rlimit_rtime",
                 "max_auto_priority",
-                "min_auto_priority_delay",
-                "umask",
-                "set_supplementary_groups");
+                "min_auto_priority_delay");
+        leftOut(all, GLOBAL_DEFS, "scripts create private files; for another mask, set UMask= with systemctl edit holdfast", "umask");
+        leftOut(all, GLOBAL_DEFS, "a script always has the supplementary groups of its user", "set_supplementary_groups");
         leftOut(
                 all,
                 GLOBAL_DEFS,
@@ -422,7 +422,7 @@ public final class Keywords {
         carried(all, VRRP_INSTANCE, "authentication", "authentication");
         carried(all, VRRP_INSTANCE, "track.scripts, with weight and reverse", "track_script");
         carried(all, VRRP_INSTANCE, "track.interfaces, with weight and reverse", "track_interface");
-        partlyCarried(
+        carried(
                 all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
         leftOut(all, VRRP_INSTANCE, "an instance that is removed runs the stop hook", "notify_deleted");
         carried(all, VRRP_INSTANCE, SAME, "lower_prio_no_advert", "higher_prio_send_advert", "skip_check_adv_addr");

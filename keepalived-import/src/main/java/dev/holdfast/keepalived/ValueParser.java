@@ -270,7 +270,7 @@ final class ValueParser {
         if (statement.arguments().size() < 2) {
             return plain;
         }
-        if (!statement.arguments().get(1).text().matches("[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}\\$?")) {
+        if (!statement.arguments().stream().skip(1).limit(2).allMatch(word -> word.text().matches("\\w[\\w.@-]{0,255}\\$?"))) {
             diagnostics.warnSurprise(
                     new Source(statement.at(), label),
                     "does not run, as in keepalived: the second word is its user; quote the whole command");
@@ -293,10 +293,10 @@ final class ValueParser {
 
     /** The user of a script: the argument at {@code index}. A group may follow. */
     Item user(Statement statement, int index, String label) {
+        String user = statement.arguments().get(index).text();
         if (statement.arguments().size() > index + 1) {
-            diagnostics.notCarried(
-                    statement.at(), label, "the group after the user is left out; the user's primary group is used");
+            user += ":" + statement.arguments().get(index + 1).text();
         }
-        return new Item(HoconWriter.string(statement.arguments().get(index).text()), new Source(statement.at(), label));
+        return new Item(HoconWriter.string(user), new Source(statement.at(), label));
     }
 }

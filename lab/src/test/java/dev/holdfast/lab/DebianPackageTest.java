@@ -78,6 +78,11 @@ class DebianPackageTest {
                 .out();
     }
 
+    private static void harden(Debian debian) {
+        debian.run("install", "-Dm644", "-t", "/etc/systemd/system/holdfast.service.d", "/usr/share/holdfast/hardening.conf").orThrow();
+        debian.run("systemctl", "daemon-reload").orThrow();
+    }
+
     private static String journal(Debian debian) {
         return journal(debian, "debug");
     }
@@ -129,12 +134,13 @@ class DebianPackageTest {
                 .isEmpty();
     }
 
-    /** Everything that the unit's locks could be in the way of. */
+    /** Everything that the hardening drop-in could be in the way of. */
     @Test
     void aConfiguredServiceWorksBehindItsLocks(Lab lab) throws IOException {
         Host a = lab.host("a");
         Debian debian = boot(a, lab);
         install(debian, first);
+harden(debian);
         // As people have them from keepalived, with a log where they have logs.
         debian.write("/etc/keepalived/notify.sh", """
                 #!/bin/bash
@@ -201,7 +207,7 @@ class DebianPackageTest {
         assertThat(journal(debian, "warning").lines())
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line).containsAnyOf("slow", "Next: sudo holdfast init"));
-        // The check before a reload can't read the credential.
+        // Only the agent can read the credential.
         systemctl(debian, "reload");
         // The journal has a time for each line; another one in the line would only be in the way.
         assertThat(journal(debian).lines()).anySatisfy(line -> assertThat(line).startsWith("(VI_1) Entering MASTER"));
@@ -222,8 +228,7 @@ class DebianPackageTest {
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 999).holdfast(a));
         assertThat(debian.run("systemctl", "reload", UNIT).ok()).isFalse();
         assertThat(journal(debian, "err")).contains("priority = 999 is not accepted");
-        debian.run("systemctl", "kill", "--signal=HUP", "--kill-whom=main", UNIT)
-                .orThrow();
+        assertThat(debian.run("curl", "-s", "127.0.0.1:9651/metrics").out()).containsPattern("code=\"configuration-refused\".* 1");
         Await.until(
                 "the agent to refuse it too",
                 SOON,
@@ -352,7 +357,7 @@ class DebianPackageTest {
     @Test
     void aFullTmpFailsTheStartAndItIsTriedAgain(Lab lab) throws IOException {
         Debian debian = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
-        install(debian, first);
+        install(debian, first); harden(debian);
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(debian.host()));
         debian.run("sh", "-c", FILL_TMP).orThrow();
 
@@ -373,7 +378,7 @@ class DebianPackageTest {
     void anUpgradeLeavesTheLastHolderRunningIfNoAgentCouldStart(String damage, Lab lab) throws IOException {
         Host a = lab.host("a");
         Debian debian = Debian.boot(a, lab, DebianRoot.of("bookworm", "dnf", "rpm"));
-        install(debian, first);
+        install(debian, first); harden(debian);
         debian.write("/etc/holdfast/key", "hex:" + "5a".repeat(32));
         debian.run("chmod", "600", "/etc/holdfast/key").orThrow();
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(a, """

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -212,19 +213,20 @@ class ImageTest {
 
     /** systemd's own judgement of the unit: 10 is a program without any lock. */
     @Test
-    void theUnitExposesLittle() {
+    void theHardenedUnitExposesLittle(@TempDir Path folder) throws IOException {
         // 3.3 of 10. It needs real time, compiled code, packet sockets, control groups, and to read a Docker under
         // /home. Its scripts must see the processes of other users.
         assumeTrue(
                 Command.run("sh", "-c", "command -v systemd-analyze").ok(),
                 "there is no systemd-analyze on this machine");
+Path unit = Files.writeString(folder.resolve("holdfast.service"), Files.readString(ROOT.resolve("deploy/holdfast.service")) + Files.readString(ROOT.resolve("deploy/hardening.conf")));
         Command.Output judged = Command.run(
                 "systemd-analyze",
                 "security",
                 "--offline=true",
                 "--no-pager",
                 "--threshold=33",
-                ROOT.resolve("deploy/holdfast.service").toString());
+                unit.toString());
 
         assertThat(judged.ok()).as(judged.out() + judged.err()).isTrue();
     }

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.agent.user.User;
+import dev.holdfast.agent.user.NameService;
 import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
@@ -64,13 +66,6 @@ public final class ConfigHostChecks {
                 .vrrp()
                 .trackers()
                 .forEach(tracker -> checks.tracked(tracker, loaded.config().vrrp()));
-        for (TrackerConfig tracker : loaded.config().vrrp().trackers()) {
-            if (tracker instanceof TrackerConfig.FileConfig file) {
-                String key = "holdfast.vrrp.files." + HoconSection.keyOf(file.name());
-                checks.sharedFile(key, file.file(), file.initValue().isPresent());
-            }
-        }
-        loaded.config().vrrp().fifo().ifPresent(fifo -> checks.sharedFile("holdfast.vrrp.notify.fifo", fifo, true));
         InetAddress advertise = loaded.config().swarm().advertiseAddress();
         if (advertise != null && loaded.config().swarm().enabled()) {
             checks.address("holdfast.swarm.advertise-address", advertise);
@@ -191,23 +186,6 @@ public final class ConfigHostChecks {
         checkUserAndPermissions(key, script.command(), script.user(), script.writers());
     }
 
-    /** Checks a file that other programs use too. Only a process under the systemd unit finds something. */
-    private void sharedFile(String key, Path file, boolean created) {
-        String remedy = "; use a path in /run/holdfast, or allow it with `systemctl edit holdfast`: ";
-        if ((file.startsWith("/tmp") || file.startsWith("/var/tmp")) && host.hasPrivateTmp()) {
-            warn(
-                    WarningReason.PATH_RESTRICTED,
-                    key,
-                    "other programs see another " + file + " than the agent" + remedy
-                            + "PrivateTmp=no and ReadWritePaths=/tmp /var/tmp");
-        } else if (created && !host.hasFile(file) && file.getParent() != null && host.isReadOnly(file.getParent())) {
-            warn(
-                    WarningReason.PATH_RESTRICTED,
-                    key,
-                    "the agent can't create " + file + remedy + "ReadWritePaths=" + file.getParent());
-        }
-    }
-
     private void networkInterface(String key, String name) {
         if (!host.hasInterface(name)) {
             warn(
@@ -306,16 +284,17 @@ public final class ConfigHostChecks {
         /** Whether one of the interfaces has this address. */
         boolean hasAddress(InetAddress address);
 
-        /** Whether there is such a user. */
-        boolean hasUser(String name);
+        /** Looks up {@code USER} or {@code USER:GROUP}. */
+        Optional<User> user(String name);
 
-        /** Whether the user's id or primary group in /etc/passwd is that of root. */
-        default boolean countsAsRoot(String user) {
-            Pattern entry = Pattern.compile("(?m)^" + Pattern.quote(user) + ":[^:]*:(0:|\\d+:0:)");
-            return user.equals("root")
-                    || beginningOf(Path.of("/etc/passwd"))
-                            .filter(entry.asPredicate())
-                            .isPresent();
+        /** Whether there is such a user. */
+        default boolean hasUser(String name) {
+            return user(name).isPresent();
+        }
+
+        /** Whether the user's id or group is that of root. */
+        default boolean countsAsRoot(String name) {
+            return user(name).filter(User::isRoot).isPresent();
         }
 
         /** Whether the path leads to something that is not a directory. */
@@ -333,26 +312,12 @@ public final class ConfigHostChecks {
         /** The beginning of the file; empty if it can't be read or is not there. */
         Optional<String> beginningOf(Path path);
 
-        /** Whether systemd has given this process its own /tmp. */
-        default boolean hasPrivateTmp() {
-            return beginningOf(Path.of("/proc/self/mountinfo"))
-                    .filter(Pattern.compile("/systemd-private-\\S+ /tmp ").asPredicate())
-                    .isPresent();
-        }
-
-        /** Whether this process runs as root, like the agent, and still can't write in the folder. */
-        default boolean isReadOnly(Path folder) {
-            return "root".equals(System.getProperty("user.name"))
-                    && Files.isDirectory(folder)
-                    && !Files.isWritable(folder);
-        }
-
         /** The host that this process runs on. */
         static Host ofThisHost() {
             return new ThisHost();
         }
 
-        /** Uses the JDK, /sys and /etc/passwd. */
+        /** Uses the JDK, /sys and the name service. */
         final class ThisHost implements Host {
             private static final int HEAD_BYTES = 64 * 1024;
             private static final Path SYS_CLASS_NET = Path.of("/sys/class/net");
@@ -399,15 +364,7 @@ public final class ConfigHostChecks {
             }
 
             @Override
-            public boolean hasUser(String name) {
-                try {
-                    return Files.readAllLines(Path.of("/etc/passwd"), StandardCharsets.ISO_8859_1).stream()
-                            .anyMatch(line -> line.startsWith(name + ":"));
-                } catch (IOException e) {
-                    // The users are unknown, so do not warn.
-                    return true;
-                }
-            }
+public Optional<User> user(String name) { return NameService.find(name); }
 
             @Override
             public boolean hasFile(Path path) {

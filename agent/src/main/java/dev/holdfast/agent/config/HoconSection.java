@@ -79,7 +79,7 @@ final class HoconSection {
 
     /** Whether the key holds a list without items. */
     boolean isEmptyList(String key) {
-        return object != null && object.get(key) instanceof ConfigList list && list.isEmpty();
+        return take(key) instanceof ConfigList list && list.isEmpty();
     }
 
     /** Returns the sorted keys of a section whose keys the user chooses. The caller must read each one. */

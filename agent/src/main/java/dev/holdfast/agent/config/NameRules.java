@@ -11,13 +11,13 @@ final class NameRules {
     static final String INTERFACE_FORM = "the name of a network interface, 1..15 characters without spaces and /";
 
     /** The accepted form of a user name, for messages. */
-    static final String USER_FORM = "the name of a user";
+    static final String USER_FORM = "the name of a user, or \"USER:GROUP\"";
 
     private static final String NAME_FORM = "a name of 1..64 characters without spaces, quotes, \\, { and }";
     // Spaces delimit names in the state file and the log, and quotes delimit them in metrics.
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cc}\"'\\\\{}]{1,64}");
     private static final Pattern INTERFACE = Pattern.compile("[^\\s\\p{Cc}/\"'\\\\{}]{1,15}");
-    private static final Pattern USER = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}\\$?");
+    private static final Pattern USER = Pattern.compile("\\w[\\w.@-]{0,255}\\$?(:\\w[\\w.@-]{0,255})?");
     private static final IpAddress BROADCAST = IpAddress.parse("255.255.255.255");
 
     private NameRules() {}

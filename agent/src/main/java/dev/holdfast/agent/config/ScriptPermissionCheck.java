@@ -1,5 +1,7 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.agent.user.User;
+import dev.holdfast.agent.user.NameService;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystems;
@@ -24,10 +26,11 @@ final class ScriptPermissionCheck {
             // This is a shell redirection, not the name of a program.
             return Optional.empty();
         }
+        String name = user.orElse("root");
+        User runAs = NameService.find(name).orElse(null);
+        if (runAs == null) { return Optional.of("this host has no user " + name); }
         try {
-            UserPrincipal principal =
-                    FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByName(user.orElse("root"));
-            if (!program.contains("/") && !principal.getName().equals("root")) {
+            if (!program.contains("/") && runAs.uid() != 0) {
                 // Since 2.2.5, keepalived's PATH search fails for other users, and it drops the script.
                 return Optional.of(program + " has no path; only scripts that run as root may omit it");
             }
@@ -41,34 +44,24 @@ final class ScriptPermissionCheck {
             }
             // The user also needs execute permission on every parent directory.
             for (Path at = found.get().toRealPath(); at != null; at = at.getParent()) {
-                if (!mayExecute(at, principal)) {
+                if (!mayExecute(at, runAs)) {
                     return Optional.of(
-                            principal.getName() + " may not execute " + program + "; check the permissions of " + at);
+                            name + " may not execute " + program + "; check the permissions of " + at);
                 }
             }
-        } catch (UserPrincipalNotFoundException e) {
-            return Optional.of("this host has no user " + user.orElse("root"));
         } catch (IOException | InvalidPathException e) {
             // The error is reported when the program is started.
         }
         return Optional.empty();
     }
 
-    /** keepalived checks only the primary group. A user who is not in /etc/passwd (LDAP) may be in any. */
-    private static boolean isOfGroup(Path path, UserPrincipal user) throws IOException {
-        String group = String.valueOf(Files.getAttribute(path, "unix:gid"));
-        return Files.readAllLines(Path.of("/etc/passwd"), StandardCharsets.ISO_8859_1).stream()
-                .map(line -> line.split(":", -1))
-                .filter(fields -> fields.length > 3 && fields[0].equals(user.getName()))
-                .allMatch(fields -> fields[3].equals(group));
-    }
-
-    private static boolean mayExecute(Path path, UserPrincipal user) throws IOException {
-        PosixFileAttributes attributes = Files.readAttributes(path, PosixFileAttributes.class);
-        Set<PosixFilePermission> permissions = attributes.permissions();
-        boolean owns = attributes.owner().equals(user);
+    /** Like keepalived, this ignores supplementary groups. */
+    private static boolean mayExecute(Path path, User user) throws IOException {
+        Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(path);
+        boolean owns = Files.getAttribute(path, "unix:uid").equals(user.uid());
+        boolean isOfGroup = Files.getAttribute(path, "unix:gid").equals(user.gid());
         return permissions.contains(PosixFilePermission.OTHERS_EXECUTE)
-                || (!owns && permissions.contains(PosixFilePermission.GROUP_EXECUTE) && isOfGroup(path, user))
-                || ((owns || user.getName().equals("root")) && permissions.contains(PosixFilePermission.OWNER_EXECUTE));
+                || (!owns && permissions.contains(PosixFilePermission.GROUP_EXECUTE) && isOfGroup)
+                || ((owns || user.uid() == 0) && permissions.contains(PosixFilePermission.OWNER_EXECUTE));
     }
 }

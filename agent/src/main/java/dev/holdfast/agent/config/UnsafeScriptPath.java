@@ -1,5 +1,6 @@
 package dev.holdfast.agent.config;
 
+import java.util.stream.Collectors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -29,8 +30,10 @@ import org.jspecify.annotations.Nullable;
  * @param remedy how to fix it
  */
 public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, String remedy) {
-    /** The PATH for programs that are named without a directory. */
-    public static final String SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+    /** The PATH of scripts: the absolute folders of this process's PATH, and then the usual ones. */
+    public static final String SEARCH_PATH = Pattern.compile(":")
+            .splitAsStream(System.getenv().getOrDefault("PATH", "") + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
+            .filter(folder -> folder.startsWith("/")).distinct().collect(Collectors.joining(":"));
 
     /** The characters that can delimit a path in a shell command. */
     private static final Pattern SHELL_DELIMITERS = Pattern.compile("[\\s'\"`;|&()<>{}=$]+");

@@ -36,7 +36,7 @@ final class ScriptCheck {
     private record Run(String name, Command command, Optional<String> user, ScriptWritePolicy writers) {}
 
     /** Checks each script and hook, and its user. {@code findings} gets the result of each check. */
-    static void all(HoldfastConfig config, Consumer<List<Problem>> findings) throws InterruptedException {
+    static void all(HoldfastConfig config, Consumer<List<Problem>> findings) {
         Host host = Host.ofThisHost();
         Stream<Run> scripts = config.vrrp().scripts().stream()
                 .map(script ->
@@ -63,19 +63,15 @@ final class ScriptCheck {
         }
     }
 
-    private static List<Problem> user(String name, String user, Host host) throws InterruptedException {
-        // getent also finds users from LDAP and similar sources.
-        if (host.hasUser(user)
-                || new HostFacts(new ArrayList<>())
-                        .tool("getent", "passwd", user)
-                        .isPresent()) {
+    private static List<Problem> user(String name, String user, Host host) {
+if (host.hasUser(user)) {
             return List.of();
         }
         return List.of(new Problem(
                 ProblemKind.USER_UNKNOWN,
                 name,
                 name + " is configured to run as " + user + ", a user that this host does not have",
-                "useradd --system " + user));
+                user.contains(":") ? "getent passwd " + user.replace(":", "; getent group ") + "   # add the one that is missing" : "useradd --system " + user));
     }
 
     /** Returns the program's first problem, if any. */

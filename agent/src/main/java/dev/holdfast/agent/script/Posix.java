@@ -18,12 +18,6 @@ final class Posix {
     /** SIGKILL, signal(7): the same number on every architecture of Linux. */
     private static final int SIGKILL = 9;
 
-    /** {@code struct passwd} up to the group, as glibc and musl lay it out on 64-bit Linux. */
-    private static final long PASSWD_UID_OFFSET = 16;
-
-    private static final long PASSWD_GID_OFFSET = 20;
-    private static final MemoryLayout PASSWD_HEAD = MemoryLayout.sequenceLayout(24, JAVA_BYTE);
-
     /** open(2): the same number on every architecture that Java 25 runs on. */
     private static final int O_CLOEXEC = 02000000;
 
@@ -31,19 +25,9 @@ final class Posix {
     private static final MethodHandle FCHMOD = handle("fchmod", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
     private static final MethodHandle CLOSE = handle("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
     private static final MethodHandle KILL = handle("kill", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
-    private static final MethodHandle GETPWNAM =
-            handle("getpwnam", FunctionDescriptor.of(ADDRESS.withTargetLayout(PASSWD_HEAD), ADDRESS));
     private static final MethodHandle GETEUID = handle("geteuid", FunctionDescriptor.of(JAVA_INT));
 
     private Posix() {}
-
-    /** A user's uid and primary gid. */
-    record User(int uid, int gid) {
-        /** Whether the user or the primary group is root. */
-        boolean isRoot() {
-            return uid == 0 || gid == 0;
-        }
-    }
 
     /** A close-on-exec pipe: {@code out} is the read end, {@code in} the write end. */
     record Pipe(int out, int in) implements AutoCloseable {
@@ -94,20 +78,6 @@ final class Posix {
             int _ = (int) KILL.invokeExact((int) -leader, SIGKILL);
         } catch (Throwable e) {
             throw new AssertionError("kill(2) can't be called", e);
-        }
-    }
-
-    /** Looks up a user in the host's user database, such as /etc/passwd or LDAP. */
-    static synchronized Optional<User> user(String name) {
-        try (Arena arena = Arena.ofConfined()) {
-            // getpwnam returns a static buffer, so this method locks and copies.
-            MemorySegment passwd = (MemorySegment) GETPWNAM.invokeExact(arena.allocateFrom(name));
-            return passwd.equals(MemorySegment.NULL)
-                    ? Optional.empty()
-                    : Optional.of(
-                            new User(passwd.get(JAVA_INT, PASSWD_UID_OFFSET), passwd.get(JAVA_INT, PASSWD_GID_OFFSET)));
-        } catch (Throwable e) {
-            throw new AssertionError("getpwnam(3) can't be called", e);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.script;
 
+import java.util.List;
 import java.time.Duration;
 
 /** How one run of a script ended. */
@@ -12,23 +13,23 @@ public sealed interface ScriptResult {
     /** The result in a few words, without secrets. */
     String describe();
 
-    /** The last line that it wrote to stderr, in at most {@link StderrTail#LONGEST_LINE} printable characters; or empty. */
-    default String complaint() {
-        return "";
+    /** The last lines that it wrote to stderr, each in at most {@link StderrTail#LONGEST_LINE} printable characters. */
+    default List<String> errors() {
+        return List.of();
     }
 
-    /** The result for the log, including the script's last line on stderr. */
+    /** The result for the log, including a failed script's last line on stderr. */
     default String explain() {
-        return complaint().isEmpty() ? describe() : describe() + ": " + complaint();
+        return success() || errors().isEmpty() ? describe() : describe() + ": " + errors().getLast();
     }
 
     /**
      * The script exited before its timeout.
      *
      * @param status the exit status; 128 + N where signal N ended it
-     * @param complaint see {@link #complaint}; empty after a success
+     * @param errors see {@link #errors}
      */
-    record Exited(int status, String complaint) implements ScriptResult {
+    record Exited(int status, List<String> errors) implements ScriptResult {
         @Override
         public boolean success() {
             return status == 0;
@@ -48,9 +49,9 @@ public sealed interface ScriptResult {
      * The script and its children were killed at the timeout.
      *
      * @param limit the time it was given
-     * @param complaint see {@link #complaint}
+     * @param errors see {@link #errors}
      */
-    record TimedOut(Duration limit, String complaint) implements ScriptResult {
+    record TimedOut(Duration limit, List<String> errors) implements ScriptResult {
         @Override
         public String describe() {
             return "killed after " + limit.toMillis() + " ms";

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.script;
 
+import java.util.Set;
+import dev.holdfast.agent.user.User;
+import dev.holdfast.agent.user.NameService;
 import dev.holdfast.agent.config.Command;
 import dev.holdfast.agent.config.ScriptReview;
 import dev.holdfast.agent.config.UnsafeScriptPath;
@@ -22,10 +25,14 @@ import java.util.function.Consumer;
 
 /**
  * Runs a {@link Command} with a timeout. Each script gets its own process group, so its children can be killed with it.
- * Its environment has only {@code PATH} and {@code HOME}. Only its last line on stderr is kept.
+ * As under keepalived, it inherits the service's environment. The end of its stderr is kept.
  */
 public final class ScriptRunner {
-    private static final Map<String, String> ENVIRONMENT = Map.of("PATH", UnsafeScriptPath.SEARCH_PATH, "HOME", "/");
+    /** The launcher's note of the limit of open files, before Java raised it. */
+    private static final String OPEN_FILES = "HOLDFAST_OPEN_FILES";
+
+    /** Meant for the agent alone. A daemon that a hook starts would take them for its own. */
+    private static final Set<String> AGENT_VARIABLES = Set.of(OPEN_FILES, "NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "JOURNAL_STREAM", "CREDENTIALS_DIRECTORY", "RUNTIME_DIRECTORY", "STATE_DIRECTORY");
 
     /** How long to wait for stderr after a script exits. The full wait happens only if a child keeps stderr open. */
     private static final Duration STDERR_WAIT = Duration.ofMillis(100);
@@ -69,7 +76,7 @@ public final class ScriptRunner {
                 process = start(line, errors.sink());
             }
         } catch (TimeoutException e) {
-            outcome.accept(new ScriptResult.TimedOut(timeout, "not started: looking up its paths or its user hangs"));
+            outcome.accept(new ScriptResult.TimedOut(timeout, List.of("not started: looking up its paths or its user hangs")));
             preparer.join();
             return;
         } catch (ExecutionException e) {
@@ -87,7 +94,7 @@ public final class ScriptRunner {
         try {
             if (process.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
                 int status = process.exitValue();
-                outcome.accept(new ScriptResult.Exited(status, status == 0 ? "" : errors.lastLine(STDERR_WAIT)));
+                outcome.accept(new ScriptResult.Exited(status, errors.lastLines(STDERR_WAIT)));
                 return;
             }
         } catch (InterruptedException e) {
@@ -97,7 +104,7 @@ public final class ScriptRunner {
             throw e;
         }
         kill(process, ownGroup);
-        outcome.accept(new ScriptResult.TimedOut(timeout, errors.lastLine(Duration.ZERO)));
+        outcome.accept(new ScriptResult.TimedOut(timeout, errors.lastLines(Duration.ZERO)));
         process.waitFor();
     }
 
@@ -112,7 +119,7 @@ public final class ScriptRunner {
             throw new UnsafeException("not run: " + force.get()
                     + " forces a new Swarm cluster, and Holdfast heals the Swarm itself [script-not-run]");
         }
-        Posix.User runAs = user(user);
+        User runAs = user(user);
         if (runAs.isRoot() && writers != ScriptWritePolicy.EVERYBODY) {
             UnsafeScriptPath unsafe = UnsafeScriptPath.of(command).orElse(null);
             if (unsafe != null && !writers.accept(unsafe.who())) {
@@ -136,21 +143,21 @@ public final class ScriptRunner {
                 .redirectInput(new File("/dev/null"))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(errors);
-        builder.environment().clear();
-        builder.environment().putAll(ENVIRONMENT);
+        builder.environment().keySet().removeAll(AGENT_VARIABLES);
+        builder.environment().put("PATH", UnsafeScriptPath.SEARCH_PATH);
         return builder.start();
     }
 
-    private static Posix.User user(Optional<String> name) throws IOException {
+    private static User user(Optional<String> name) throws IOException {
         if (name.isEmpty()) {
             int self = Posix.effectiveUser();
-            return new Posix.User(self, self);
+            return new User(self, self);
         }
-        return Posix.user(name.get())
+        return NameService.find(name.get())
                 .orElseThrow(() -> new IOException("this host has no user \"" + name.get() + "\""));
     }
 
-    private static List<String> commandLine(Command command, Posix.User runAs, Optional<String> setsid)
+    private static List<String> commandLine(Command command, User runAs, Optional<String> setsid)
             throws IOException {
         if (!Files.exists(command.program())) {
             throw new IOException(command.program() + " does not exist");
@@ -160,11 +167,15 @@ public final class ScriptRunner {
         if (isOomProtected()) {
             findTool("choom").ifPresent(choom -> line.addAll(List.of(choom, "-n", "0", "--")));
         }
-        if (runAs.uid() != Posix.effectiveUser()) {
+        String openFiles = System.getenv(OPEN_FILES);
+        if (openFiles != null) {
+            findTool("prlimit").ifPresent(prlimit -> line.addAll(List.of(prlimit, "--nofile=" + openFiles + ":", "--")));
+        }
+        if (runAs.uid() != Posix.effectiveUser() || (runAs.uid() == 0 && runAs.gid() != 0)) {
             line.addAll(List.of(
                     findTool("setpriv").orElseThrow(() -> new IOException("running it as another user needs setpriv")),
-                    "--reuid=" + runAs.uid(),
-                    "--regid=" + runAs.gid(),
+                    "--reuid=" + Integer.toUnsignedString(runAs.uid()),
+                    "--regid=" + Integer.toUnsignedString(runAs.gid()),
                     "--init-groups",
                     "--"));
         }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.script;
 
+import java.util.List;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -18,7 +19,7 @@ final class StderrTail implements AutoCloseable {
     /** How many characters of a line are kept. */
     static final int LONGEST_LINE = 200;
 
-    private static final int TAIL_BYTES = 1024;
+    private static final int TAIL_BYTES = 2048;
 
     /** Limits the readers. Each uses a thread and a descriptor for as long as a service started by the script runs. */
     private static final Semaphore READER_SLOTS = new Semaphore(64);
@@ -68,7 +69,7 @@ final class StderrTail implements AutoCloseable {
     }
 
     private void readUntilClosed(InputStream source) {
-        byte[] chunk = new byte[16 * TAIL_BYTES];
+        byte[] chunk = new byte[8 * TAIL_BYTES];
         try (source) {
             for (int read = source.read(chunk); read >= 0; read = source.read(chunk)) {
                 keep(chunk, read);
@@ -89,11 +90,11 @@ final class StderrTail implements AutoCloseable {
     }
 
     /**
-     * The last line so far that is not blank, without control characters.
+     * The last lines so far that are not blank, without control characters.
      *
      * @param timeout how long to wait for more output
      */
-    String lastLine(Duration timeout) throws InterruptedException {
+    List<String> lastLines(Duration timeout) throws InterruptedException {
         if (reader != null && timeout.isPositive()) {
             reader.join(timeout);
         }
@@ -106,8 +107,7 @@ final class StderrTail implements AutoCloseable {
                 .lines()
                 .map(line -> UNPRINTABLE.matcher(line).replaceAll(" ").strip())
                 .filter(line -> !line.isEmpty())
-                .reduce((_, last) -> last)
                 .map(line -> line.length() <= LONGEST_LINE ? line : line.substring(0, LONGEST_LINE - 3) + "...")
-                .orElse("");
+                .toList();
     }
 }

@@ -54,7 +54,6 @@ public final class HostProblems {
             WarningReason.SCRIPT_FORCES_SWARM,
             WarningReason.SCRIPT_NOT_RUN,
             WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
-            WarningReason.PATH_RESTRICTED,
             WarningReason.KEY_MISSING,
             WarningReason.USER_MISSING);
 

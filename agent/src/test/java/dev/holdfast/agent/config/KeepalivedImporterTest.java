@@ -517,7 +517,7 @@ class KeepalivedImporterTest {
 
         assertThat(loaded.config().vrrp().scripts())
                 .extracting(ScriptConfig::user)
-                .containsExactly(Optional.of("nobody"), Optional.of("root"));
+                .containsExactly(Optional.of("nobody:nogroup"), Optional.of("root"));
     }
 
     @ParameterizedTest

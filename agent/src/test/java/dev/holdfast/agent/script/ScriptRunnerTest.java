@@ -1,5 +1,8 @@
 package dev.holdfast.agent.script;
 
+import java.util.stream.Stream;
+import dev.holdfast.agent.user.User;
+import dev.holdfast.agent.user.NameService;
 import static dev.holdfast.agent.Fixtures.read;
 import static dev.holdfast.agent.Fixtures.sh;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -34,7 +37,7 @@ class ScriptRunnerTest {
     @ValueSource(ints = {0, 1, 2, 42, 126, 127, 255})
     void theExitStatusIsTheResult(int status) throws InterruptedException {
         ScriptResult result = run(sh("exit " + status), LONG);
-        assertThat(result).isEqualTo(new ScriptResult.Exited(status, ""));
+        assertThat(result).isEqualTo(new ScriptResult.Exited(status, List.of()));
         assertThat(result.success()).isEqualTo(status == 0);
     }
 
@@ -45,7 +48,7 @@ class ScriptRunnerTest {
         String script = "sleep 600 & echo $! >>$1; (sleep 600 & echo $! >>$1); echo $$ >>$1; sleep 600";
         Duration enoughToStartAll = Duration.ofSeconds(2);
         ScriptResult result = run(sh(script, pids.toString()), enoughToStartAll);
-        assertThat(result).isEqualTo(new ScriptResult.TimedOut(enoughToStartAll, ""));
+        assertThat(result).isEqualTo(new ScriptResult.TimedOut(enoughToStartAll, List.of()));
         List<String> started = read(pids).lines().toList();
         assertThat(started).hasSize(3);
         started.forEach(pid -> await().until(() -> isGone(pid)));
@@ -57,7 +60,7 @@ class ScriptRunnerTest {
     void aLookupThatHangsBeforeTheStartIsATimeOut() throws InterruptedException {
         List<ScriptResult> results = new CopyOnWriteArrayList<>();
         Thread runner;
-        synchronized (Posix.class) {
+        synchronized (NameService.class) {
             runner = Thread.ofPlatform().start(() -> {
                 try {
                     ScriptRunner.run(
@@ -111,7 +114,7 @@ class ScriptRunnerTest {
     @Test
     void aScriptRunsAsItsUser() throws InterruptedException {
         assumeTrue(Posix.effectiveUser() == 0, "only root can become somebody else");
-        Posix.User nobody = Posix.user("nobody").orElseThrow();
+        User nobody = NameService.find("nobody").orElseThrow();
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(
                 sh("[ $(id -u) = " + nobody.uid() + " ] && [ $(id -g) = " + nobody.gid() + " ]"),
@@ -120,16 +123,17 @@ class ScriptRunnerTest {
                 false,
                 LONG,
                 result::set);
-        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, ""));
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, List.of()));
     }
 
     @Test
-    void theEnvironmentIsClean() throws InterruptedException {
-        Path environment = folder.resolve("env");
-        run(sh("env | cut -d= -f1 | sort >$1", environment.toString()), LONG);
-        assertThat(read(environment).lines())
-                .contains("HOME", "PATH")
-                .isSubsetOf("HOME", "OLDPWD", "PATH", "PWD", "_", "SHLVL");
+    void theEnvironmentIsInherited() throws InterruptedException {
+        assertThat(run(sh("printenv HOME >&2"), LONG).errors()).containsExactlyElementsOf(Stream.ofNullable(System.getenv("HOME")).toList());
+    }
+
+    @Test
+    void theErrorsOfEveryStepAreKeptEvenIfTheLastStepSucceeds() throws InterruptedException {
+        assertThat(run(sh("echo one >&2; echo two >&2"), LONG)).isEqualTo(new ScriptResult.Exited(0, List.of("one", "two")));
     }
 
     @Test
@@ -144,7 +148,7 @@ class ScriptRunnerTest {
         String script = "echo first >&2; printf '\\033[31mno\\tway\\007 out\\033[0m\\r\\n\\n' >&2; exit 3";
         assertThat(run(sh(script), LONG).explain()).isEqualTo("exit status 3: no way out");
         assertThat(run(sh("head -c 5000 /dev/zero | tr '\\0' x >&2; exit 3"), LONG)
-                        .complaint())
+                        .errors().getLast())
                 .hasSize(StderrTail.LONGEST_LINE)
                 .endsWith("x...");
     }
@@ -152,13 +156,13 @@ class ScriptRunnerTest {
     @Test
     void neitherStatusNorASuccessHasWhatAScriptSays() throws InterruptedException {
         assertThat(run(sh("echo s3cret >&2; exit 1"), LONG).describe()).isEqualTo("exit status 1");
-        assertThat(run(sh("echo s3cret >&2"), LONG)).isEqualTo(new ScriptResult.Exited(0, ""));
+        assertThat(run(sh("echo s3cret >&2"), LONG).explain()).isEqualTo("exit status 0");
     }
 
     @Test
     void aFloodOnStderrHoldsUpNoScript() throws InterruptedException {
         assertThat(run(sh("head -c 50000000 /dev/zero >&2; echo done >&2; exit 4"), LONG))
-                .isEqualTo(new ScriptResult.Exited(4, "done"));
+                .isEqualTo(new ScriptResult.Exited(4, List.of("done")));
     }
 
     @Test
@@ -167,7 +171,7 @@ class ScriptRunnerTest {
         Path said = folder.resolve("said");
         String service = "while [ ! -e $1 ]; do sleep 0.02; done; head -c 200000 /dev/zero >&2 && echo alive >$2";
         assertThat(run(sh("(" + service + ") & echo started >&2; exit 1", gate.toString(), said.toString()), LONG))
-                .isEqualTo(new ScriptResult.Exited(1, "started"));
+                .isEqualTo(new ScriptResult.Exited(1, List.of("started")));
         assertThat(gate.toFile().mkdir()).isTrue();
         await().until(() -> read(said).equals("alive\n"));
     }
@@ -183,7 +187,7 @@ class ScriptRunnerTest {
                 false,
                 LONG,
                 result::set);
-        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(5, "me"));
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(5, List.of("me")));
     }
 
     @Test
@@ -200,9 +204,9 @@ class ScriptRunnerTest {
         assertThat(run(sh(script + " >/dev/null"), LONG)).isInstanceOf(ScriptResult.Unsafe.class);
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(command, Optional.of("nobody"), ScriptWritePolicy.ROOT, false, LONG, result::set);
-        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, ""));
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, List.of()));
         ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.EVERYBODY, false, LONG, result::set);
-        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, ""));
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, List.of()));
     }
 
     private static ScriptResult run(Command command, Duration limit) throws InterruptedException {

@@ -80,8 +80,6 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         SCRIPT_NOT_RUN,
         /** The script stops, starts or looks for keepalived, which no longer holds the address. */
         SCRIPT_ADDRESSES_KEEPALIVED,
-        /** The systemd unit hides a track file or the FIFO, or does not allow creating it. */
-        PATH_RESTRICTED,
         /** This process can't read an HMAC key that the agent needs. */
         KEY_MISSING,
         /** This host has no such user. */

@@ -166,7 +166,7 @@ final class HoldfastReader {
 
     /** The generator knows two users. */
     private static String command(List<String> argv, Optional<String> user) {
-        String ids = user.orElse("root").equals("root") ? "0:0" : "65534:65534";
+        String ids = user.orElse("root").matches("root(:root)?") ? "0:0" : "65534:65534";
         // keepalived looks a name up on the path before it starts.
         List<String> words = argv.getFirst().equals("/usr/bin/env") ? argv.subList(1, argv.size()) : argv;
         if (words.size() == 3 && words.getLast().startsWith("<")) {

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.host;
 
+import java.nio.file.attribute.PosixFilePermissions;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.SYNC;
@@ -185,18 +186,24 @@ public interface StateFolder {
             }
         }
 
+        /** Creates the file if it is missing, for its owner alone, whatever the umask is. */
+        private Path privateFile(String name) throws IOException {
+            Path file = directory.resolve(name);
+            return Files.exists(file) ? file : Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        }
+
         @Override
         public void replace(String name, byte[] content) throws IOException {
             Files.createDirectories(directory);
             String temporary = name + ".tmp";
-            Files.write(directory.resolve(temporary), content, CREATE, WRITE, TRUNCATE_EXISTING, SYNC);
+            Files.write(privateFile(temporary), content, WRITE, TRUNCATE_EXISTING, SYNC);
             rename(temporary, name);
         }
 
         @Override
         public void append(String name, String line) throws IOException {
             Files.createDirectories(directory);
-            Path file = directory.resolve(name);
+            Path file = privateFile(name);
             long size = size(name);
             try (RandomAccessFile old = new RandomAccessFile(file.toFile(), "rw")) {
                 old.seek(Math.max(0, size - 1));

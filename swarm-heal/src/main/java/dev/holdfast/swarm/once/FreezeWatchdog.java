@@ -21,7 +21,7 @@ final class FreezeWatchdog implements AutoCloseable {
             set -f
             trap '' HUP INT TERM PIPE
             if [[ $INVOCATION_ID ]]; then
-              # systemd kills what a service leaves behind, and this must outlive the agent. The unit creates these groups.
+              # systemd kills what a service leaves behind, and this must outlive the agent.
               for tree in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
                 [[ -e $tree/cgroup.procs ]] && mkdir -p $tree/holdfast-once && echo $$ >$tree/holdfast-once/cgroup.procs
               done
