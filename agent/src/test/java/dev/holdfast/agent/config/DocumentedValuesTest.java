@@ -1,0 +1,134 @@
+package dev.holdfast.agent.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Every value and setting that the documents name is accepted. DocumentationTest loads their whole files. */
+class DocumentedValuesTest {
+    private static final Pattern CODE = Pattern.compile("`([^`\n]+)`");
+    private static final Pattern RANGE = Pattern.compile("(?<![\\w`.-])(-?\\d+[a-z]*\\.\\.\\d+(?:\\.\\d+)?[a-z]*)\\b(?! (?:characters|bytes|hexadecimal))");
+    private static final Pattern LITERAL = Pattern.compile("[a-z][a-z-]*|[-\\d\"\\[{].*");
+    private static final Pattern SETTING = Pattern.compile("[a-z][\\w.-]* (= |\\{ ).*");
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\.\\.\\.|\\b(ADDRESS|VRID|PORT|PATH)\\b");
+
+    /** keepalived's keywords and the kernel's settings have an underscore; our keys don't. */
+    private static final Pattern FOREIGN = Pattern.compile("[a-z]_[a-z]|^(ifconfig|systemctl)$");
+
+    /** Parts of a row that name no value of its own key. */
+    private static final Pattern OF_OTHER_KEYS = Pattern.compile("\\bport \\d\\S+|\\b(priority|for) `[^`]+`|`min-ttl`.*");
+
+    /** One value alone may lack the keys that go with it. */
+    private static final Set<FaultReason> OF_CONTEXT = Set.of(FaultReason.MISSING, FaultReason.CONFLICT, FaultReason.DANGLING_REFERENCE);
+
+    private static final String BASE = """
+            holdfast.vrrp.instances.x { interface = eth0, virtual-router-id = 1, addresses = ["10.0.0.70/24"] }
+            holdfast.vrrp.checks.x.http = "http://localhost/"
+            """;
+
+    /** A key in a table of configuration.md, and the rest of its line. */
+    private record Row(String section, String key, String text) {}
+
+    private static final List<Row> ROWS = new ArrayList<>();
+
+    @BeforeAll
+    static void readTables() throws IOException {
+        String section = "";
+        for (String line : Files.readAllLines(Path.of("../docs/configuration.md"))) {
+            if (line.startsWith("## ")) {
+                section = all(CODE, line).findFirst().orElse("");
+            } else if (line.startsWith("| `") && !section.isEmpty()) {
+                String[] cells = line.split(" \\|", 2);
+                for (String key : all(CODE, cells[0]).toList()) {
+                    ROWS.add(new Row(section, key, OF_OTHER_KEYS.matcher(cells[1]).replaceAll("")));
+                }
+            }
+        }
+    }
+
+    @Test
+    void everyDefaultEveryChoiceAndBothEndsOfEveryRangeAreAccepted() {
+        Set<String> keys = ROWS.stream().map(Row::key).collect(Collectors.toSet());
+        List<String> refused = new ArrayList<>();
+        int tried = 0;
+        for (Row row : ROWS) {
+            assertThat(faults(row.section(), row.key() + " = [[{}]]")).as("nonsense for %s", row).isNotEmpty();
+            // A word that is also a key refers to that key.
+            Stream<String> named = all(CODE, row.text()).filter(LITERAL.asMatchPredicate()).filter(word -> !keys.contains(word));
+            Stream<String> ends = all(RANGE, row.text()).flatMap(range -> Stream.of(range.split("\\.\\.")));
+            for (String value : Stream.concat(named, ends).filter(DocumentedValuesTest::isOurs).distinct().toList()) {
+                tried++;
+                List<String> faults = faults(row.section(), row.key() + " = " + value);
+                boolean isItem = !value.startsWith("[") && faults(row.section(), row.key() + " = [" + value + "]").isEmpty();
+                if (!isItem) {
+                    refused.addAll(faults);
+                }
+            }
+        }
+        assertThat(tried).isGreaterThan(200);
+        assertThat(refused).isEmpty();
+    }
+
+    @Test
+    void everySettingInASentenceIsAcceptedInSomeSection() throws IOException {
+        StringBuilder text = new StringBuilder(Files.readString(Path.of("../README.md")));
+        try (var pages = Files.newDirectoryStream(Path.of("../docs"), "*.md")) {
+            for (Path page : pages) {
+                text.append(Files.readString(page));
+            }
+        }
+        List<String> sections = Stream.concat(ROWS.stream().map(Row::section), Stream.of("vrrp.instances.NAME.unicast.peers[]")).distinct().toList();
+
+        assertThat(all(CODE, text.toString()).filter(SETTING.asMatchPredicate()).filter(DocumentedValuesTest::isOurs).map(setting -> setting.replaceFirst("^holdfast\\.", "")).distinct())
+                .hasSizeGreaterThan(50)
+                .filteredOn(setting -> sections.stream().noneMatch(section -> faults(section, setting).isEmpty()))
+                .isEmpty();
+    }
+
+    @Test
+    void anEmptyCommandForbidsRestartsOfDocker() throws ConfigException {
+        assertThat(load("holdfast.swarm.heal.restart-engine = []").config().swarm().heal().restartEngine()).isEmpty();
+    }
+
+    private static boolean isOurs(String code) {
+        return !FOREIGN.matcher(code).find() && !PLACEHOLDER.matcher(code).find();
+    }
+
+    private static Stream<String> all(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(found -> found.group(1));
+    }
+
+    /** Empty if one of VRRP's versions accepts it. */
+    private static List<String> faults(String section, String setting) {
+        String path = section.equals("holdfast") ? section : "holdfast." + section.replace("NAME", "x").replace("ID", "1");
+        String line = path.endsWith("[]") ? path.replace("[]", " = [{ address = \"10.0.0.71\", " + setting + " }]") : path + " { " + setting + " }";
+        return faults(line).isEmpty() ? List.of() : faults("holdfast.vrrp.version = 3\n" + line);
+    }
+
+    private static List<String> faults(String lines) {
+        try {
+            load(lines);
+            return List.of();
+        } catch (ConfigException e) {
+            return e.faults().stream().filter(fault -> !OF_CONTEXT.contains(fault.reason())).map(ConfigFault::message).toList();
+        }
+    }
+
+    private static LoadedConfig load(String lines) throws ConfigException {
+        return new HoconLoader(Map.of(), () -> "host").forCheck().load("test.conf", BASE + lines);
+    }
+}
