@@ -65,7 +65,11 @@ class ArchitectureTest {
                 only("io.micrometer..", "dev.holdfast.agent.metrics.."),
                 only("io.prometheus..", "dev.holdfast.agent.metrics.."),
                 only("ch.qos.logback..", "dev.holdfast.agent.log.."),
-                only("java.lang.foreign..", "dev.holdfast.vrrp.engine..", "dev.holdfast.agent.script..", "dev.holdfast.agent.user.."),
+                only(
+                        "java.lang.foreign..",
+                        "dev.holdfast.vrrp.engine..",
+                        "dev.holdfast.agent.script..",
+                        "dev.holdfast.agent.user.."),
                 noClasses()
                         .that()
                         .resideInAPackage("dev.holdfast.agent.*..")

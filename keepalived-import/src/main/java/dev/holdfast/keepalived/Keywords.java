@@ -87,8 +87,7 @@ public final class Keywords {
     private static final String DUMPS = "holdfast status --json shows the state";
     private static final String RELOAD = "a reload happens on HUP, at once, and a wrong file changes nothing";
     private static final String PEERS_ONLY = "unicast.peers-only; without it adverts from any sender are accepted";
-    private static final String HOOKS =
-            "the hook of that name (notify: any) and its user";
+    private static final String HOOKS = "the hook of that name (notify: any) and its user";
     private static final String PRIORITY_CHANGES =
             "notify-priority-changes; the FIFO and the event socket use keepalived's format";
     private static final String NO_BFD = "there is no BFD; adverts of 10 ms and more are possible with version 3";
@@ -195,8 +194,7 @@ public final class Keywords {
         carried(all, VRRP_SYNC_GROUP, "members", "group");
         carried(all, VRRP_SYNC_GROUP, "track.scripts, with weight and reverse", "track_script");
         carried(all, VRRP_SYNC_GROUP, "track.interfaces, with weight and reverse", "track_interface");
-        carried(
-                all, VRRP_SYNC_GROUP, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
+        carried(all, VRRP_SYNC_GROUP, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
         carried(all, VRRP_SYNC_GROUP, PRIORITY_CHANGES, "notify_priority_changes");
         carried(
                 all,
@@ -262,8 +260,16 @@ public final class Keywords {
                 "vrrp_rlimit_rtime",
                 "max_auto_priority",
                 "min_auto_priority_delay");
-        leftOut(all, GLOBAL_DEFS, "scripts create private files; for another mask, set UMask= with systemctl edit holdfast", "umask");
-        leftOut(all, GLOBAL_DEFS, "a script always has the supplementary groups of its user", "set_supplementary_groups");
+        leftOut(
+                all,
+                GLOBAL_DEFS,
+                "scripts create private files; for another mask, set UMask= with systemctl edit holdfast",
+                "umask");
+        leftOut(
+                all,
+                GLOBAL_DEFS,
+                "a script always has the supplementary groups of its user",
+                "set_supplementary_groups");
         leftOut(
                 all,
                 GLOBAL_DEFS,
@@ -422,8 +428,7 @@ public final class Keywords {
         carried(all, VRRP_INSTANCE, "authentication", "authentication");
         carried(all, VRRP_INSTANCE, "track.scripts, with weight and reverse", "track_script");
         carried(all, VRRP_INSTANCE, "track.interfaces, with weight and reverse", "track_interface");
-        carried(
-                all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
+        carried(all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
         leftOut(all, VRRP_INSTANCE, "an instance that is removed runs the stop hook", "notify_deleted");
         carried(all, VRRP_INSTANCE, SAME, "lower_prio_no_advert", "higher_prio_send_advert", "skip_check_adv_addr");
         leftOut(all, VRRP_INSTANCE, "there is no such hook", "notify_master_rx_lower_pri");

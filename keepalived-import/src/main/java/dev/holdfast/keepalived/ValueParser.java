@@ -270,7 +270,10 @@ final class ValueParser {
         if (statement.arguments().size() < 2) {
             return plain;
         }
-        if (!statement.arguments().stream().skip(1).limit(2).allMatch(word -> word.text().matches("\\w[\\w.@-]{0,255}\\$?"))) {
+        if (!statement.arguments().stream()
+                .skip(1)
+                .limit(2)
+                .allMatch(word -> word.text().matches("\\w[\\w.@-]{0,255}\\$?"))) {
             diagnostics.warnSurprise(
                     new Source(statement.at(), label),
                     "does not run, as in keepalived: the second word is its user; quote the whole command");

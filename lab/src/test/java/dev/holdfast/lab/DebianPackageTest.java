@@ -79,7 +79,13 @@ class DebianPackageTest {
     }
 
     private static void harden(Debian debian) {
-        debian.run("install", "-Dm644", "-t", "/etc/systemd/system/holdfast.service.d", "/usr/share/holdfast/hardening.conf").orThrow();
+        debian.run(
+                        "install",
+                        "-Dm644",
+                        "-t",
+                        "/etc/systemd/system/holdfast.service.d",
+                        "/usr/share/holdfast/hardening.conf")
+                .orThrow();
         debian.run("systemctl", "daemon-reload").orThrow();
     }
 
@@ -140,7 +146,7 @@ class DebianPackageTest {
         Host a = lab.host("a");
         Debian debian = boot(a, lab);
         install(debian, first);
-harden(debian);
+        harden(debian);
         // As people have them from keepalived, with a log where they have logs.
         debian.write("/etc/keepalived/notify.sh", """
                 #!/bin/bash
@@ -228,7 +234,8 @@ harden(debian);
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 999).holdfast(a));
         assertThat(debian.run("systemctl", "reload", UNIT).ok()).isFalse();
         assertThat(journal(debian, "err")).contains("priority = 999 is not accepted");
-        assertThat(debian.run("curl", "-s", "127.0.0.1:9651/metrics").out()).containsPattern("code=\"configuration-refused\".* 1");
+        assertThat(debian.run("curl", "-s", "127.0.0.1:9651/metrics").out())
+                .containsPattern("code=\"configuration-refused\".* 1");
         Await.until(
                 "the agent to refuse it too",
                 SOON,
@@ -357,7 +364,8 @@ harden(debian);
     @Test
     void aFullTmpFailsTheStartAndItIsTriedAgain(Lab lab) throws IOException {
         Debian debian = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
-        install(debian, first); harden(debian);
+        install(debian, first);
+        harden(debian);
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(debian.host()));
         debian.run("sh", "-c", FILL_TMP).orThrow();
 
@@ -378,7 +386,8 @@ harden(debian);
     void anUpgradeLeavesTheLastHolderRunningIfNoAgentCouldStart(String damage, Lab lab) throws IOException {
         Host a = lab.host("a");
         Debian debian = Debian.boot(a, lab, DebianRoot.of("bookworm", "dnf", "rpm"));
-        install(debian, first); harden(debian);
+        install(debian, first);
+        harden(debian);
         debian.write("/etc/holdfast/key", "hex:" + "5a".repeat(32));
         debian.run("chmod", "600", "/etc/holdfast/key").orThrow();
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(a, """

@@ -1,6 +1,5 @@
 package dev.holdfast.lab;
 
-import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -22,6 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What is shipped is what the documents say is shipped. */
 @Tag("e2e")
@@ -219,14 +219,12 @@ class ImageTest {
         assumeTrue(
                 Command.run("sh", "-c", "command -v systemd-analyze").ok(),
                 "there is no systemd-analyze on this machine");
-Path unit = Files.writeString(folder.resolve("holdfast.service"), Files.readString(ROOT.resolve("deploy/holdfast.service")) + Files.readString(ROOT.resolve("deploy/hardening.conf")));
+        Path unit = Files.writeString(
+                folder.resolve("holdfast.service"),
+                Files.readString(ROOT.resolve("deploy/holdfast.service"))
+                        + Files.readString(ROOT.resolve("deploy/hardening.conf")));
         Command.Output judged = Command.run(
-                "systemd-analyze",
-                "security",
-                "--offline=true",
-                "--no-pager",
-                "--threshold=33",
-                unit.toString());
+                "systemd-analyze", "security", "--offline=true", "--no-pager", "--threshold=33", unit.toString());
 
         assertThat(judged.ok()).as(judged.out() + judged.err()).isTrue();
     }

@@ -200,7 +200,9 @@ class ScriptRightsTest {
                 sleep 900 & wait
                 """);
         debian.write("/etc/keepalived/keepalived.conf", CONF);
-        debian.write("/etc/systemd/system/" + unit + ".service.d/own.conf", "[Service]\nEnvironment=FROM_DROP_IN=yes PATH=/opt/bin:/usr/local/bin:/usr/sbin:/usr/bin\n");
+        debian.write(
+                "/etc/systemd/system/" + unit + ".service.d/own.conf",
+                "[Service]\nEnvironment=FROM_DROP_IN=yes PATH=/opt/bin:/usr/local/bin:/usr/sbin:/usr/bin\n");
         debian.run("sh", "-ec", PREPARE).orThrow();
         return debian;
     }
@@ -226,7 +228,10 @@ class ScriptRightsTest {
 
     private static List<String> awaitTable(Debian debian, String table) {
         String file = "/var/log/results/" + table;
-        Await.until("the results of " + table, SOON, () -> debian.run("test", "-e", file).ok());
+        Await.until(
+                "the results of " + table,
+                SOON,
+                () -> debian.run("test", "-e", file).ok());
         return debian.run("cat", file).out().lines().toList();
     }
 }

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.user.User;
-import dev.holdfast.agent.user.NameService;
 import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.config.VrrpConfig.GroupConfig;
+import dev.holdfast.agent.user.NameService;
+import dev.holdfast.agent.user.User;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -27,7 +27,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -364,7 +363,9 @@ public final class ConfigHostChecks {
             }
 
             @Override
-public Optional<User> user(String name) { return NameService.find(name); }
+            public Optional<User> user(String name) {
+                return NameService.find(name);
+            }
 
             @Override
             public boolean hasFile(Path path) {

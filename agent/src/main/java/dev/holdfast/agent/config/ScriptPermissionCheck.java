@@ -1,17 +1,12 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.user.User;
 import dev.holdfast.agent.user.NameService;
+import dev.holdfast.agent.user.User;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.UserPrincipal;
-import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -28,7 +23,9 @@ final class ScriptPermissionCheck {
         }
         String name = user.orElse("root");
         User runAs = NameService.find(name).orElse(null);
-        if (runAs == null) { return Optional.of("this host has no user " + name); }
+        if (runAs == null) {
+            return Optional.of("this host has no user " + name);
+        }
         try {
             if (!program.contains("/") && runAs.uid() != 0) {
                 // Since 2.2.5, keepalived's PATH search fails for other users, and it drops the script.
@@ -45,8 +42,7 @@ final class ScriptPermissionCheck {
             // The user also needs execute permission on every parent directory.
             for (Path at = found.get().toRealPath(); at != null; at = at.getParent()) {
                 if (!mayExecute(at, runAs)) {
-                    return Optional.of(
-                            name + " may not execute " + program + "; check the permissions of " + at);
+                    return Optional.of(name + " may not execute " + program + "; check the permissions of " + at);
                 }
             }
         } catch (IOException | InvalidPathException e) {

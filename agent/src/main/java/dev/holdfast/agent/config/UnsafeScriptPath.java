@@ -1,6 +1,5 @@
 package dev.holdfast.agent.config;
 
-import java.util.stream.Collectors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,8 +32,11 @@ import org.jspecify.annotations.Nullable;
 public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, String remedy) {
     /** The PATH of scripts: the absolute folders of this process's PATH, and then the usual ones. */
     public static final String SEARCH_PATH = Pattern.compile(":")
-            .splitAsStream(System.getenv().getOrDefault("PATH", "") + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
-            .filter(folder -> folder.startsWith("/")).distinct().collect(Collectors.joining(":"));
+            .splitAsStream(System.getenv().getOrDefault("PATH", "")
+                    + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
+            .filter(folder -> folder.startsWith("/"))
+            .distinct()
+            .collect(Collectors.joining(":"));
 
     /** The characters that can delimit a path in a shell command. */
     private static final Pattern SHELL_DELIMITERS = Pattern.compile("[\\s'\"`;|&()<>{}=$]+");

@@ -302,6 +302,7 @@ public final class Doctor {
         Map<Segment, List<InstanceSpec>> segments = new LinkedHashMap<>();
         for (InstanceSpec spec : specs) {
             add(InterfaceCheck.card(spec, cards, virtual, fix));
+            add(InterfaceCheck.sideEffects(spec, cards, virtual, fix));
             add(InterfaceCheck.port(spec, Host.ofThisHost()::masterOf, fix));
             if (Host.isWireless(spec.interfaceName())) {
                 add(InterfaceCheck.wireless(spec, fix));

@@ -8,15 +8,18 @@ import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Checks an instance's network interface: link, prefix, bridge or bond, and Wi-Fi. */
 final class InterfaceCheck {
+    private static final int IPV6_HOST = 128;
 
     private InterfaceCheck() {}
 
@@ -88,6 +91,64 @@ final class InterfaceCheck {
                 spec.name() + ": the virtual address is " + vip + ", and " + card.name() + " has " + own
                         + ", with a different prefix length",
                 fix.edit("write " + vip.address() + "/" + own.prefixLength())));
+    }
+
+    /** What the virtual addresses do to other programs on this host. */
+    static List<Problem> sideEffects(
+            InstanceSpec spec, List<InterfaceInfo> cards, Set<IpAddress> virtual, ConfigFix fix) {
+        if (spec.priority() == RouterSettings.OWNER_PRIORITY) {
+            // The addresses are the host's own.
+            return List.of();
+        }
+        List<Problem> findings = new ArrayList<>();
+        for (VipAddress vip : Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
+                .toList()) {
+            String device = spec.deviceOf(vip);
+            // In the kernel's order. Over IPv4, the first address of a subnet is the source.
+            List<IpAddress> subnet = cards.stream()
+                    .filter(card -> card.name().equals(device))
+                    .flatMap(card -> card.addresses().stream())
+                    .filter(other -> other.prefixLength() == vip.prefixLength() && vip.networkContains(other.address()))
+                    .map(VipAddress::address)
+                    .toList();
+            Optional<IpAddress> own = subnet.stream()
+                    .filter(address -> !virtual.contains(address))
+                    .findFirst();
+            if (vip.address().family() == IpFamily.IPV4) {
+                own.filter(_ -> subnet.getFirst().equals(vip.address()))
+                        .ifPresent(address -> findings.add(isSource(vip, address, device)));
+            } else if (own.isEmpty()
+                    && vip.prefixLength() < IPV6_HOST
+                    && !vip.address().isLinkLocal()
+                    && !spec.vipLifetime().isZero()) {
+                findings.add(lifetimeAdvertised(spec, vip, fix));
+            }
+        }
+        return List.copyOf(findings);
+    }
+
+    private static Problem isSource(VipAddress vip, IpAddress own, String device) {
+        return new Problem(
+                ProblemKind.VIP_IS_SOURCE,
+                vip.address().toString(),
+                "this host's own connections start from the virtual address " + vip.address()
+                        + " and break when it moves, because " + own + " was added to " + device + " after it",
+                "sysctl -w net/ipv4/conf/" + device + "/promote_secondaries=1 && ip address del " + vip.address() + "/"
+                        + vip.prefixLength() + " dev " + device
+                        + "   # the agent puts it back at once. As a /32 it is never the source");
+    }
+
+    private static Problem lifetimeAdvertised(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
+        return new Problem(
+                ProblemKind.VIP_LIFETIME_ADVERTISED,
+                vip.address().toString(),
+                spec.name() + ": " + vip + " is the only address of its prefix here, and has a lifetime of "
+                        + spec.vipLifetime().toSeconds()
+                        + " s. If dnsmasq sends router advertisements for it, clients get that lifetime and keep losing their addresses",
+                fix.hocon()
+                        ? fix.edit("write vip-lifetime = off in " + spec.name())
+                        : "holdfast import " + fix.file() + "   # use the result, with vip-lifetime = off in "
+                                + spec.name());
     }
 
     /**

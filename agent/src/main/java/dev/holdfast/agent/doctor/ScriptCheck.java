@@ -9,7 +9,6 @@ import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -64,14 +63,16 @@ final class ScriptCheck {
     }
 
     private static List<Problem> user(String name, String user, Host host) {
-if (host.hasUser(user)) {
+        if (host.hasUser(user)) {
             return List.of();
         }
         return List.of(new Problem(
                 ProblemKind.USER_UNKNOWN,
                 name,
                 name + " is configured to run as " + user + ", a user that this host does not have",
-                user.contains(":") ? "getent passwd " + user.replace(":", "; getent group ") + "   # add the one that is missing" : "useradd --system " + user));
+                user.contains(":")
+                        ? "getent passwd " + user.replace(":", "; getent group ") + "   # add the one that is missing"
+                        : "useradd --system " + user));
     }
 
     /** Returns the program's first problem, if any. */

@@ -195,7 +195,12 @@ final class HookQueue {
     private void report(NotifyEvent event, Command command, ScriptResult result) {
         // Also after a success: a shell script goes on when one of its steps fails.
         if (result.errors().size() > (result.success() ? 0 : 1)) {
-            LOG.warn("({}) hook {} for {} wrote to stderr: {}", subject, command.program(), event.state(), String.join(" | ", result.errors()));
+            LOG.warn(
+                    "({}) hook {} for {} wrote to stderr: {}",
+                    subject,
+                    command.program(),
+                    event.state(),
+                    String.join(" | ", result.errors()));
         }
         if (!result.success()) {
             counters.failed(subject, command.program(), event.state() + " failed: " + result.explain());

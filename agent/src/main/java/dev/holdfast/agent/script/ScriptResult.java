@@ -1,7 +1,7 @@
 package dev.holdfast.agent.script;
 
-import java.util.List;
 import java.time.Duration;
+import java.util.List;
 
 /** How one run of a script ended. */
 public sealed interface ScriptResult {

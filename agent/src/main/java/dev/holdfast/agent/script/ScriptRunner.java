@@ -1,12 +1,11 @@
 package dev.holdfast.agent.script;
 
-import java.util.Set;
-import dev.holdfast.agent.user.User;
-import dev.holdfast.agent.user.NameService;
 import dev.holdfast.agent.config.Command;
 import dev.holdfast.agent.config.ScriptReview;
 import dev.holdfast.agent.config.UnsafeScriptPath;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.agent.user.NameService;
+import dev.holdfast.agent.user.User;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,9 +13,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +31,15 @@ public final class ScriptRunner {
     private static final String OPEN_FILES = "HOLDFAST_OPEN_FILES";
 
     /** Meant for the agent alone. A daemon that a hook starts would take them for its own. */
-    private static final Set<String> AGENT_VARIABLES = Set.of(OPEN_FILES, "NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "JOURNAL_STREAM", "CREDENTIALS_DIRECTORY", "RUNTIME_DIRECTORY", "STATE_DIRECTORY");
+    private static final Set<String> AGENT_VARIABLES = Set.of(
+            OPEN_FILES,
+            "NOTIFY_SOCKET",
+            "WATCHDOG_PID",
+            "WATCHDOG_USEC",
+            "JOURNAL_STREAM",
+            "CREDENTIALS_DIRECTORY",
+            "RUNTIME_DIRECTORY",
+            "STATE_DIRECTORY");
 
     /** How long to wait for stderr after a script exits. The full wait happens only if a child keeps stderr open. */
     private static final Duration STDERR_WAIT = Duration.ofMillis(100);
@@ -76,7 +83,8 @@ public final class ScriptRunner {
                 process = start(line, errors.sink());
             }
         } catch (TimeoutException e) {
-            outcome.accept(new ScriptResult.TimedOut(timeout, List.of("not started: looking up its paths or its user hangs")));
+            outcome.accept(
+                    new ScriptResult.TimedOut(timeout, List.of("not started: looking up its paths or its user hangs")));
             preparer.join();
             return;
         } catch (ExecutionException e) {
@@ -157,8 +165,7 @@ public final class ScriptRunner {
                 .orElseThrow(() -> new IOException("this host has no user \"" + name.get() + "\""));
     }
 
-    private static List<String> commandLine(Command command, User runAs, Optional<String> setsid)
-            throws IOException {
+    private static List<String> commandLine(Command command, User runAs, Optional<String> setsid) throws IOException {
         if (!Files.exists(command.program())) {
             throw new IOException(command.program() + " does not exist");
         }
@@ -169,7 +176,8 @@ public final class ScriptRunner {
         }
         String openFiles = System.getenv(OPEN_FILES);
         if (openFiles != null) {
-            findTool("prlimit").ifPresent(prlimit -> line.addAll(List.of(prlimit, "--nofile=" + openFiles + ":", "--")));
+            findTool("prlimit")
+                    .ifPresent(prlimit -> line.addAll(List.of(prlimit, "--nofile=" + openFiles + ":", "--")));
         }
         if (runAs.uid() != Posix.effectiveUser() || (runAs.uid() == 0 && runAs.gid() != 0)) {
             line.addAll(List.of(

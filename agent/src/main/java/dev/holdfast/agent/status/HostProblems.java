@@ -18,6 +18,7 @@ import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;
@@ -62,6 +63,7 @@ public final class HostProblems {
             ProblemKind.ADVERTS_REFUSED,
             ProblemKind.ADVERTS_UNSIGNED,
             ProblemKind.MEMBERS_UNCONFIRMED,
+            ProblemKind.ADVERTS_REWRITTEN,
             ProblemKind.ADDRESS_CONFLICT,
             ProblemKind.INSTANCE_FAULT,
             ProblemKind.CLOCK_SKEW,
@@ -168,6 +170,21 @@ public final class HostProblems {
                     DOCTOR);
         }
         vrrp.refused().stream()
+                .filter(this::isRewritten)
+                .forEach(
+                        sender -> add(
+                                ProblemKind.ADVERTS_REWRITTEN,
+                                sender.host().toString(),
+                                "adverts for " + name + " arrive from " + sender.host() + " and are refused ("
+                                        + sender.reason().label()
+                                        + "): most likely a NAT rule (SNAT or MASQUERADE) on the sender changes their source, so both hosts may hold "
+                                        + summarize(vrrp.spec().addresses()),
+                                // A NAT rule would not reach a flow that is already tracked.
+                                "for chain in OUTPUT PREROUTING; do sudo "
+                                        + (sender.host().family() == IpFamily.IPV6 ? "ip6tables" : "iptables")
+                                        + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host: exempts VRRP from NAT. Add it to your saved rules too"));
+        vrrp.refused().stream()
+                .filter(sender -> !isRewritten(sender))
                 .filter(sender -> sender.reason() != RejectReason.HMAC_STALE)
                 .forEach(sender -> add(
                         ProblemKind.ADVERTS_REFUSED,
@@ -184,6 +201,19 @@ public final class HostProblems {
                         clock.host().toString(),
                         clock.toString(),
                         "sudo timedatectl set-ntp true   # on both hosts"));
+    }
+
+    /** Version 3's checksum, a signature and the list of peers all depend on the source. The last two have other causes too. */
+    private boolean isRewritten(RefusedSender sender) {
+        return switch (sender.reason()) {
+            case CHECKSUM -> true;
+            case HMAC_BAD, UNKNOWN_PEER ->
+                status.instances().stream()
+                        .map(instance -> instance.vrrp().spec())
+                        .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
+                        .anyMatch(vip -> vip.address().equals(sender.host()));
+            default -> false;
+        };
     }
 
     private static String describeRefusal(RefusedSender sender, String instance) {

@@ -15,6 +15,8 @@ public enum ProblemKind {
     ADVERTS_UNSIGNED(Severity.WARNING),
     /** A change of members lacks a majority, so policy quorum can't heal. */
     MEMBERS_UNCONFIRMED(Severity.WARNING),
+    /** NAT changes the source of another host's adverts, so they are refused. */
+    ADVERTS_REWRITTEN(Severity.ERROR),
     /** No host holds the address. */
     NO_MASTER(Severity.ERROR),
     /** No other host could take over the address from its MASTER. */
@@ -89,6 +91,10 @@ public enum ProblemKind {
     NO_ADDRESS_IN_PREFIX(Severity.WARNING),
     /** The interface's own address has another prefix length than the virtual one. */
     PREFIX_MISMATCH(Severity.WARNING),
+    /** The host's own connections start from a virtual address, and break when it moves. */
+    VIP_IS_SOURCE(Severity.WARNING),
+    /** Router advertisements may pass the short lifetime of a virtual address on to clients. */
+    VIP_LIFETIME_ADVERTISED(Severity.WARNING),
     /** A setting of the kernel keeps the virtual address from being used. */
     KERNEL_SETTING(Severity.ERROR),
     /** systemd-networkd removes the virtual address whenever it is restarted. */

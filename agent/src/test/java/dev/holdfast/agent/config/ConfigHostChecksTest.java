@@ -1,10 +1,10 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.user.User;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.agent.user.User;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
@@ -82,8 +82,12 @@ class ConfigHostChecksTest {
 
         @Override
         public Optional<User> user(String name) {
- if (name.equals("root")) { return Optional.of(new User(0, 0)); }
-return Optional.of(name).filter(users::contains).map(_ -> new User(name.equals("toor") ? 0 : 5, name.endsWith(":root") ? 0 : 5));
+            if (name.equals("root")) {
+                return Optional.of(new User(0, 0));
+            }
+            return Optional.of(name)
+                    .filter(users::contains)
+                    .map(_ -> new User(name.equals("toor") ? 0 : 5, name.endsWith(":root") ? 0 : 5));
         }
 
         @Override
@@ -135,13 +139,9 @@ return Optional.of(name).filter(users::contains).map(_ -> new User(name.equals("
     @ParameterizedTest
     @CsvSource({"toor, true", "checker:root, true", "checker, false"})
     void aUserWithTheIdOrGroupOfRootCountsAsRoot(String user, boolean warned) throws ConfigException {
-        Host host = new FakeHost(
-                Set.of("eth0", "eth1"),
-                Set.of("10.0.0.60"),
-                Set.of(user), Map.of(),
-                Set.of());
-        LoadedConfig loaded =
-                new HoconLoader(Map.of(), () -> "h").load("test.conf", CONFIG.replace("/bin/sh", "/opt/open.sh").replace("checker", '"' + user + '"'));
+        Host host = new FakeHost(Set.of("eth0", "eth1"), Set.of("10.0.0.60"), Set.of(user), Map.of(), Set.of());
+        LoadedConfig loaded = new HoconLoader(Map.of(), () -> "h")
+                .load("test.conf", CONFIG.replace("/bin/sh", "/opt/open.sh").replace("checker", '"' + user + '"'));
 
         assertThat(ConfigHostChecks.of(loaded, host).stream()
                         .anyMatch(one -> one.text().contains("chown root it")))

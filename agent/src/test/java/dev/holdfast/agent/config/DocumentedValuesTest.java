@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 /** Every value and setting that the documents name is accepted. DocumentationTest loads their whole files. */
 class DocumentedValuesTest {
     private static final Pattern CODE = Pattern.compile("`([^`\n]+)`");
-    private static final Pattern RANGE = Pattern.compile("(?<![\\w`.-])(-?\\d+[a-z]*\\.\\.\\d+(?:\\.\\d+)?[a-z]*)\\b(?! (?:characters|bytes|hexadecimal))");
+    private static final Pattern RANGE = Pattern.compile(
+            "(?<![\\w`.-])(-?\\d+[a-z]*\\.\\.\\d+(?:\\.\\d+)?[a-z]*)\\b(?! (?:characters|bytes|hexadecimal))");
     private static final Pattern LITERAL = Pattern.compile("[a-z][a-z-]*|[-\\d\"\\[{].*");
     private static final Pattern SETTING = Pattern.compile("[a-z][\\w.-]* (= |\\{ ).*");
     private static final Pattern PLACEHOLDER = Pattern.compile("\\.\\.\\.|\\b(ADDRESS|VRID|PORT|PATH)\\b");
@@ -30,10 +31,12 @@ class DocumentedValuesTest {
     private static final Pattern FOREIGN = Pattern.compile("[a-z]_[a-z]|^(ifconfig|systemctl)$");
 
     /** Parts of a row that name no value of its own key. */
-    private static final Pattern OF_OTHER_KEYS = Pattern.compile("\\bport \\d\\S+|\\b(priority|for) `[^`]+`|`min-ttl`.*");
+    private static final Pattern OF_OTHER_KEYS =
+            Pattern.compile("\\bport \\d\\S+|\\b(priority|for) `[^`]+`|`min-ttl`.*");
 
     /** One value alone may lack the keys that go with it. */
-    private static final Set<FaultReason> OF_CONTEXT = Set.of(FaultReason.MISSING, FaultReason.CONFLICT, FaultReason.DANGLING_REFERENCE);
+    private static final Set<FaultReason> OF_CONTEXT =
+            Set.of(FaultReason.MISSING, FaultReason.CONFLICT, FaultReason.DANGLING_REFERENCE);
 
     private static final String BASE = """
             holdfast.vrrp.instances.x { interface = eth0, virtual-router-id = 1, addresses = ["10.0.0.70/24"] }
@@ -54,7 +57,8 @@ class DocumentedValuesTest {
             } else if (line.startsWith("| `") && !section.isEmpty()) {
                 String[] cells = line.split(" \\|", 2);
                 for (String key : all(CODE, cells[0]).toList()) {
-                    ROWS.add(new Row(section, key, OF_OTHER_KEYS.matcher(cells[1]).replaceAll("")));
+                    ROWS.add(new Row(
+                            section, key, OF_OTHER_KEYS.matcher(cells[1]).replaceAll("")));
                 }
             }
         }
@@ -66,14 +70,22 @@ class DocumentedValuesTest {
         List<String> refused = new ArrayList<>();
         int tried = 0;
         for (Row row : ROWS) {
-            assertThat(faults(row.section(), row.key() + " = [[{}]]")).as("nonsense for %s", row).isNotEmpty();
+            assertThat(faults(row.section(), row.key() + " = [[{}]]"))
+                    .as("nonsense for %s", row)
+                    .isNotEmpty();
             // A word that is also a key refers to that key.
-            Stream<String> named = all(CODE, row.text()).filter(LITERAL.asMatchPredicate()).filter(word -> !keys.contains(word));
+            Stream<String> named =
+                    all(CODE, row.text()).filter(LITERAL.asMatchPredicate()).filter(word -> !keys.contains(word));
             Stream<String> ends = all(RANGE, row.text()).flatMap(range -> Stream.of(range.split("\\.\\.")));
-            for (String value : Stream.concat(named, ends).filter(DocumentedValuesTest::isOurs).distinct().toList()) {
+            for (String value : Stream.concat(named, ends)
+                    .filter(DocumentedValuesTest::isOurs)
+                    .distinct()
+                    .toList()) {
                 tried++;
                 List<String> faults = faults(row.section(), row.key() + " = " + value);
-                boolean isItem = !value.startsWith("[") && faults(row.section(), row.key() + " = [" + value + "]").isEmpty();
+                boolean isItem = !value.startsWith("[")
+                        && faults(row.section(), row.key() + " = [" + value + "]")
+                                .isEmpty();
                 if (!isItem) {
                     refused.addAll(faults);
                 }
@@ -91,17 +103,30 @@ class DocumentedValuesTest {
                 text.append(Files.readString(page));
             }
         }
-        List<String> sections = Stream.concat(ROWS.stream().map(Row::section), Stream.of("vrrp.instances.NAME.unicast.peers[]")).distinct().toList();
+        List<String> sections = Stream.concat(
+                        ROWS.stream().map(Row::section), Stream.of("vrrp.instances.NAME.unicast.peers[]"))
+                .distinct()
+                .toList();
 
-        assertThat(all(CODE, text.toString()).filter(SETTING.asMatchPredicate()).filter(DocumentedValuesTest::isOurs).map(setting -> setting.replaceFirst("^holdfast\\.", "")).distinct())
+        assertThat(all(CODE, text.toString())
+                        .filter(SETTING.asMatchPredicate())
+                        .filter(DocumentedValuesTest::isOurs)
+                        .map(setting -> setting.replaceFirst("^holdfast\\.", ""))
+                        .distinct())
                 .hasSizeGreaterThan(50)
-                .filteredOn(setting -> sections.stream().noneMatch(section -> faults(section, setting).isEmpty()))
+                .filteredOn(setting -> sections.stream()
+                        .noneMatch(section -> faults(section, setting).isEmpty()))
                 .isEmpty();
     }
 
     @Test
     void anEmptyCommandForbidsRestartsOfDocker() throws ConfigException {
-        assertThat(load("holdfast.swarm.heal.restart-engine = []").config().swarm().heal().restartEngine()).isEmpty();
+        assertThat(load("holdfast.swarm.heal.restart-engine = []")
+                        .config()
+                        .swarm()
+                        .heal()
+                        .restartEngine())
+                .isEmpty();
     }
 
     private static boolean isOurs(String code) {
@@ -114,8 +139,12 @@ class DocumentedValuesTest {
 
     /** Empty if one of VRRP's versions accepts it. */
     private static List<String> faults(String section, String setting) {
-        String path = section.equals("holdfast") ? section : "holdfast." + section.replace("NAME", "x").replace("ID", "1");
-        String line = path.endsWith("[]") ? path.replace("[]", " = [{ address = \"10.0.0.71\", " + setting + " }]") : path + " { " + setting + " }";
+        String path = section.equals("holdfast")
+                ? section
+                : "holdfast." + section.replace("NAME", "x").replace("ID", "1");
+        String line = path.endsWith("[]")
+                ? path.replace("[]", " = [{ address = \"10.0.0.71\", " + setting + " }]")
+                : path + " { " + setting + " }";
         return faults(line).isEmpty() ? List.of() : faults("holdfast.vrrp.version = 3\n" + line);
     }
 
@@ -124,7 +153,10 @@ class DocumentedValuesTest {
             load(lines);
             return List.of();
         } catch (ConfigException e) {
-            return e.faults().stream().filter(fault -> !OF_CONTEXT.contains(fault.reason())).map(ConfigFault::message).toList();
+            return e.faults().stream()
+                    .filter(fault -> !OF_CONTEXT.contains(fault.reason()))
+                    .map(ConfigFault::message)
+                    .toList();
         }
     }
 

@@ -1,8 +1,5 @@
 package dev.holdfast.agent.script;
 
-import java.util.stream.Stream;
-import dev.holdfast.agent.user.User;
-import dev.holdfast.agent.user.NameService;
 import static dev.holdfast.agent.Fixtures.read;
 import static dev.holdfast.agent.Fixtures.sh;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +8,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.agent.config.Command;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.agent.user.NameService;
+import dev.holdfast.agent.user.User;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -128,12 +128,15 @@ class ScriptRunnerTest {
 
     @Test
     void theEnvironmentIsInherited() throws InterruptedException {
-        assertThat(run(sh("printenv HOME >&2"), LONG).errors()).containsExactlyElementsOf(Stream.ofNullable(System.getenv("HOME")).toList());
+        assertThat(run(sh("printenv HOME >&2"), LONG).errors())
+                .containsExactlyElementsOf(
+                        Stream.ofNullable(System.getenv("HOME")).toList());
     }
 
     @Test
     void theErrorsOfEveryStepAreKeptEvenIfTheLastStepSucceeds() throws InterruptedException {
-        assertThat(run(sh("echo one >&2; echo two >&2"), LONG)).isEqualTo(new ScriptResult.Exited(0, List.of("one", "two")));
+        assertThat(run(sh("echo one >&2; echo two >&2"), LONG))
+                .isEqualTo(new ScriptResult.Exited(0, List.of("one", "two")));
     }
 
     @Test
@@ -148,7 +151,8 @@ class ScriptRunnerTest {
         String script = "echo first >&2; printf '\\033[31mno\\tway\\007 out\\033[0m\\r\\n\\n' >&2; exit 3";
         assertThat(run(sh(script), LONG).explain()).isEqualTo("exit status 3: no way out");
         assertThat(run(sh("head -c 5000 /dev/zero | tr '\\0' x >&2; exit 3"), LONG)
-                        .errors().getLast())
+                        .errors()
+                        .getLast())
                 .hasSize(StderrTail.LONGEST_LINE)
                 .endsWith("x...");
     }

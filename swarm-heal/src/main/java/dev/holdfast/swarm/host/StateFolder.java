@@ -1,8 +1,6 @@
 package dev.holdfast.swarm.host;
 
-import java.nio.file.attribute.PosixFilePermissions;
 import static java.nio.file.StandardOpenOption.APPEND;
-import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -19,6 +17,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
@@ -189,7 +188,10 @@ public interface StateFolder {
         /** Creates the file if it is missing, for its owner alone, whatever the umask is. */
         private Path privateFile(String name) throws IOException {
             Path file = directory.resolve(name);
-            return Files.exists(file) ? file : Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            return Files.exists(file)
+                    ? file
+                    : Files.createFile(
+                            file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         }
 
         @Override

@@ -1,0 +1,95 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.lab.Router.Mode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Where a virtual address and the rest of a host disturb each other, doctor names the cause, and its remedy works. */
+@EndToEnd
+@Execution(ExecutionMode.CONCURRENT)
+class SideEffectsTest {
+    private static final Duration SOON = Duration.ofSeconds(40);
+
+    private static Optional<String> remedy(Host host, String config, String code) {
+        Path file = host.write("doctor.conf", config);
+        return host.run(
+                        AgentProcess.executable().toString(),
+                        "doctor",
+                        "-c",
+                        file.toString(),
+                        "--run-dir",
+                        host.folder().resolve("run").toString())
+                .out()
+                .lines()
+                .dropWhile(line -> !line.endsWith("[" + code + "]"))
+                .skip(1)
+                .findFirst();
+    }
+
+    @Tag("soak")
+    @ParameterizedTest
+    @CsvSource({"V3_FAST, false", "V2_UNICAST, false", "V2_MULTICAST, true"})
+    void natOfAdverts(Mode mode, boolean signed, Lab lab) {
+        String key = signed ? "authentication.keys.1.secret = " + "k".repeat(32) : "";
+        Host a = lab.host("a");
+        Host b = lab.host("b");
+        List.of(a, b)
+                .forEach(host -> host.exec(
+                        "sh", "-c", "iptables -t nat -A POSTROUTING -o eth0 -j SNAT --to-source " + Router.VIP));
+        String config = Router.of(mode, 100, a).holdfast(b, key, "");
+        AgentProcess.start(a, Router.of(mode, 200, b).holdfast(a, key, ""));
+        AgentProcess.start(b, config);
+        Await.until("two holders", SOON, () -> a.holds(Router.VIP) && b.holds(Router.VIP));
+
+        String remedy = Await.value(
+                "doctor to name NAT",
+                SOON,
+                () -> remedy(b, config, "adverts-rewritten").orElse(null));
+        List.of(a, b).forEach(host -> host.exec("sh", "-c", remedy.replace("sudo ", "")));
+
+        lab.awaitSoleHolder(a, Router.VIP, SOON);
+    }
+
+    @Test
+    void theVirtualAddressAsSource(Lab lab) {
+        Host a = lab.host("a");
+        String config = Router.tolerant(Mode.V3_FAST, 100).holdfast(a);
+        AgentProcess.start(a, config);
+        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        a.exec(
+                "sh",
+                "-ec",
+                "ip addr add 10.78.0.1/24 dev eth0; ip addr del $0 dev eth0; ip addr add $0 dev eth0",
+                a.address() + "/24");
+        assertThat(a.run("ip", "route", "get", "10.77.0.99").out()).contains("src " + Router.VIP + " ");
+
+        a.exec("sh", "-c", remedy(a, config, "vip-is-source").orElseThrow());
+
+        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        assertThat(a.run("ip", "route", "get", "10.77.0.99").out()).contains("src " + a.address() + " ");
+        assertThat(remedy(a, config, "vip-is-source")).isEmpty();
+    }
+
+    @Test
+    void theLifetimeOfAGatewaysOnlyAddress(Lab lab) {
+        Host a = lab.host("a");
+        Router router = Router.of(Mode.V3_IPV6, 100);
+        String code = "vip-lifetime-advertised";
+
+        assertThat(remedy(a, router.holdfast(a), code).orElseThrow()).contains("vip-lifetime = off");
+        assertThat(remedy(a, router.holdfast(a, "vip-lifetime = off", ""), code))
+                .isEmpty();
+        Router.giveIpv6(a);
+        assertThat(remedy(a, router.holdfast(a), code)).isEmpty();
+    }
+}
