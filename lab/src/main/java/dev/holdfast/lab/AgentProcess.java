@@ -29,6 +29,9 @@ public final class AgentProcess implements AutoCloseable {
     private LabProcess process;
     private int starts;
 
+    /** What init or join has written. */
+    private String written = "";
+
     /**
      * What the agent's process finds around it other than usual.
      *
@@ -62,6 +65,14 @@ public final class AgentProcess implements AutoCloseable {
     public static AgentProcess start(Host host, String config, Surroundings surroundings) {
         AgentProcess agent = new AgentProcess(host, "-c", host.write("holdfast.conf", config), surroundings);
         agent.awaitUp();
+        return agent;
+    }
+
+    /** Starts it with what init or join has written, and these keys. A {@link #reload} replaces only the keys. */
+    static AgentProcess startAsSetUp(Host host, String keys) {
+        String written = host.read("holdfast.conf");
+        AgentProcess agent = start(host, written + keys);
+        agent.written = written;
         return agent;
     }
 
@@ -155,7 +166,7 @@ public final class AgentProcess implements AutoCloseable {
     /** Replaces its configuration, has it reload (SIGHUP), and waits until it has taken or refused the new one. */
     public void reload(String config) {
         int printed = process.lines().size();
-        host.write(configFile.getFileName().toString(), config);
+        host.write(configFile.getFileName().toString(), written + config);
         process.signal("HUP");
         Await.until(
                 "the agent of " + host + " to reload",

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * managers are lost and come back. Needs a kernel with ip_vs. Exit code 0 if each of them answered again each time.
  */
 public final class Ingress {
-    private static final String VIP = "10.77.0.100";
+    private static final String VIP = AgentCluster.VIP;
     private static final Duration LIMIT = Duration.ofMinutes(3);
     /** Two load balancers in a row take turns between three tasks each. */
     private static final int ANSWERS_IN_A_ROW = 18;
@@ -53,8 +53,11 @@ public final class Ingress {
                 Stream.concat(everywhere.stream(), Stream.of("--publish", "80:80"))
                         .toList());
         awaitAnswers("the service is made", managers, made);
+        AgentCluster joined = new AgentCluster();
         List<AgentProcess> agents = managers.stream()
-                .map(engine -> AgentProcess.start(engine.host(), config(engine)))
+                .map(engine -> joined.add(
+                        engine,
+                        "holdfast.swarm { heal { hold = 5s, patience = 0s }, %s }".formatted(engine.restartSetting())))
                 .toList();
         cluster.lab().awaitSoleHolder(managers.getFirst().host(), VIP, LIMIT);
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));
@@ -109,25 +112,5 @@ public final class Ingress {
             }
             return answered.equals(wanted);
         });
-    }
-
-    private String config(Dockerd engine) {
-        return """
-            holdfast {
-              node = %s
-              vrrp.instances.VI_1 {
-                interface = eth0
-                virtual-router-id = 51
-                priority = %d
-                addresses = ["%s/24"]
-              }
-              swarm { docker-host = "%s", heal { hold = 5s, patience = 0s }, %s }
-            }
-            """.formatted(
-                        engine.host().name(),
-                        200 - 10 * cluster.managers().indexOf(engine),
-                        VIP,
-                        engine.url(),
-                        engine.restartSetting());
     }
 }

@@ -3,13 +3,10 @@ package dev.holdfast.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -31,7 +28,10 @@ class DoctorTest {
                   swarm.enabled = false
                 }
                 %s
-                """.formatted(host.name(), Router.of(Mode.V3_FAST, priority).vrrpSection(host, "", ""), more);
+                """.formatted(
+                        host.name(),
+                        Router.of(Mode.V3_FAST, priority).vrrpSection(host, "", ""),
+                        more + AgentCluster.sameSecret(host));
     }
 
     private static Command.Output doctor(Host host, Path config) {
@@ -60,8 +60,8 @@ class DoctorTest {
                 .startsWith("Nothing to complain about")
                 .contains(
                         "not measured: packets between the hosts: no agent runs here",
-                        "--add-port=9651/tcp",
-                        "ufw allow 9651/tcp");
+                        "--add-port=9652/tcp",
+                        "ufw allow 9652/tcp");
         assertThat(output.exit()).isZero();
     }
 
@@ -164,6 +164,10 @@ class DoctorTest {
         agentA.awaitUp();
         agentB.awaitUp();
         agentA.awaitVrrpState("M6", "MASTER", SOON);
+        Await.until(
+                "the channel",
+                SOON,
+                () -> agentA.status().at("/peers/connected").asInt() == 1);
         int logged = bystander.process().lines().size();
 
         a.exec("nft", """
@@ -187,7 +191,7 @@ class DoctorTest {
                 agentA,
                 "(IP protocol 112, ff02::12)" + intoA,
                 "(IP protocol 112, unicast)" + intoA,
-                "(9651/tcp)" + intoA,
+                "(9652/tcp)" + intoA,
                 "(2377/tcp)" + intoA,
                 "(4789/udp)" + intoA,
                 "(7946/udp) from a do not reach b: the firewall of a drops them on the way out",
@@ -213,26 +217,6 @@ class DoctorTest {
         assertThat(bystander.process().linesFrom(logged))
                 .noneMatch(line -> line.text().matches("(?i).*(packet|invalid|vrid|received).*"));
         assertThat(agentB.metrics()).doesNotContainPattern("(?m)^holdfast_vrrp_\\w*rejected.*unknown_vrid.*} [1-9]");
-
-        // A stranger gets no packet for another host or port, and only a few measurements.
-        assertThat(probe(c, b, "1 0 112/0/,112/0/224.0.0.1,17/53/")).contains("\"packets\":{}");
-        assertThat(probe(c, b, "2 1 6/2377/")).contains("too-late");
-        assertThat(probe(c, b, "")).contains("bad-request");
-        assertThat(probe(b, b, "1 0 6/2377/")).contains("unknown-host");
-        assertThat(IntStream.range(2, 200)
-                        .anyMatch(token -> probe(c, b, token + " 0").contains("too-many-measurements")))
-                .isTrue();
-    }
-
-    private static String probe(Host from, Host to, String request) {
-        return from.call(() -> {
-            try (Socket socket = new Socket(to.address(), 9651)) {
-                socket.setSoTimeout((int) SOON.toMillis());
-                String head = "GET /api/v1/probe HTTP/1.0\r\nHoldfast-Probe: " + request + "\r\n\r\n";
-                socket.getOutputStream().write(head.getBytes(StandardCharsets.UTF_8));
-                return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            }
-        });
     }
 
     /** The lab has no radio, so the commands get a /sys that says what the kernel says of a Wi-Fi card. */

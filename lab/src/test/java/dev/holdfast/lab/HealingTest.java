@@ -18,6 +18,8 @@ class HealingTest {
     /** An election takes up to 20 s, noticing the loss of a quorum about as long. */
     private static final Duration RAFT = Duration.ofSeconds(60);
 
+    private final AgentCluster joined = new AgentCluster();
+
     private static List<Dockerd> engines(Lab lab, Host... hosts) {
         List<Dockerd> engines =
                 List.of(hosts).stream().map(host -> Dockerd.launch(host, lab)).toList();
@@ -25,9 +27,9 @@ class HealingTest {
         return engines;
     }
 
-    private static AgentProcess agent(Dockerd engine, int priority, String inSwarm) {
+    private AgentProcess agent(Dockerd engine, int priority, String inSwarm) {
         Host host = engine.host();
-        return AgentProcess.start(host, SwarmStatesTest.config(host, priority, engine.url(), inSwarm));
+        return joined.add(host, SwarmStatesTest.config(host, priority, engine.url(), inSwarm));
     }
 
     @Test
@@ -114,8 +116,7 @@ class HealingTest {
         Dockerd third = engines.getLast();
 
         // On the way: what the third one is before it is a manager.
-        AgentProcess agentC =
-                AgentProcess.start(hosts.get(2), SwarmStatesTest.config(hosts.get(2), 50, third.url(), ""));
+        AgentProcess agentC = joined.add(hosts.get(2), SwarmStatesTest.config(hosts.get(2), 50, third.url(), ""));
         lab.awaitSoleHolder(hosts.get(2), Router.VIP, SOON);
         agentC.awaitSwarmState("INACTIVE", SOON);
         agentC.awaitRefusal("not-in-swarm", SOON);

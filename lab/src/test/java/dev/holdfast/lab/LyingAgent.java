@@ -19,6 +19,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -30,6 +31,17 @@ import java.util.Objects;
  * that it is beside the leader, with the newest copy and all MASTER's rights; that nobody else belongs to the Swarm.
  */
 final class LyingAgent {
+    static final String EVIL = "<img src=x onerror=window.evil=1>";
+
+    private static final String STATUS = """
+                {"node": "%s", "version": "%s", "startsAt": null, "swarm": {"enabled": false}, "instances": [{
+                  "name": "%s", "state": "BACKUP", "since": "2026-01-02T03:04:05Z", "reason": "%s", "priority": 50,
+                  "effectivePriority": 50, "vrid": 51, "addresses": ["10.77.0.100/24"], "excludedAddresses": [],
+                  "faults": ["%s"], "vipConflicts": [], "trackers": [{"kind": "script", "name": "%s", "state": "DOWN",
+                  "detail": "%s", "weight": -10, "points": -10, "fault": false}]}],
+                  "timeline": [{"at": "2026-01-02T03:04:05Z", "kind": "instance", "subject": "%s", "what": "%s", "reason": "%s", "detail": ""}]}
+                """.replace("%s", EVIL);
+
     private static final int PORT = 9652;
     private static final long HUGE = PeerRequest.Promise.MAX_EPOCH;
     private static final Duration WITHIN = Duration.ofSeconds(1);
@@ -116,6 +128,10 @@ final class LyingAgent {
             return PeerCodec.encode(
                     switch (PeerCodec.request(text)) {
                         case PeerRequest.Report _ -> new PeerReply.Report(report());
+                        case PeerRequest.Status _ ->
+                            new PeerReply.Status(
+                                    new PeerReply.Document(STATUS),
+                                    Instant.now().getEpochSecond());
                         case PeerRequest.Reach _ -> new PeerReply.Reached(true);
                         case PeerRequest.Standing _ ->
                             new PeerReply.Standing(cluster, new NodeStatus(NodeStatus.Kind.LIMBO, false));

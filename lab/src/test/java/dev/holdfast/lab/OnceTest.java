@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
@@ -34,6 +33,7 @@ class OnceTest {
 
     /** Three managers with the service on one that does not lead, or a manager with the service on a worker. */
     private static final class Scene {
+        private final AgentCluster joined = new AgentCluster();
         final Path shared;
         final List<Dockerd> engines;
         final Dockerd home;
@@ -89,14 +89,7 @@ class OnceTest {
 
         private AgentProcess agent(Dockerd engine) {
             Host host = engine.host();
-            String agents = engines.stream()
-                    .map(each -> '"' + each.host().address() + '"')
-                    .collect(Collectors.joining(", "));
-            Path secret = host.writeSecret("peers", "a secret that is longer than 32 bytes\n");
-            return AgentProcess.start(
-                    host,
-                    SwarmStatesTest.config(host, 100, engine.url(), "")
-                            + "holdfast.peers { agents = [%s], secret { file = \"%s\" } }\n".formatted(agents, secret));
+            return joined.add(host, SwarmStatesTest.config(host, 100, engine.url(), ""));
         }
 
         private void createService(Dockerd leader, boolean onLeader) {

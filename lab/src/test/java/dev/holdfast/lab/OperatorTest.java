@@ -16,6 +16,8 @@ class OperatorTest {
     /** An election takes up to 20 s, noticing the loss of a quorum about as long. */
     private static final Duration RAFT = Duration.ofSeconds(60);
 
+    private final AgentCluster joined = new AgentCluster();
+
     private static List<Dockerd> twoManagers(Lab lab, Host a, Host b) {
         List<Dockerd> engines = List.of(Dockerd.launch(a, lab), Dockerd.launch(b, lab));
         engines.forEach(Dockerd::awaitReady);
@@ -23,9 +25,9 @@ class OperatorTest {
         return engines;
     }
 
-    private static AgentProcess agent(Dockerd engine, int priority, String more) {
+    private AgentProcess agent(Dockerd engine, int priority, String more) {
         Host host = engine.host();
-        return AgentProcess.start(host, SwarmStatesTest.config(host, priority, engine.url(), "") + more);
+        return joined.add(host, SwarmStatesTest.config(host, priority, engine.url(), "") + more);
     }
 
     @Test
@@ -43,7 +45,6 @@ class OperatorTest {
         agentA.awaitSwarmState("HAS_LEADER", SOON);
         agentB.awaitSwarmState("HAS_LEADER", SOON);
 
-        // The MASTER hears no other router: it knows the other agent as a node of its Swarm.
         for (AgentProcess agent : List.of(agentA, agentB)) {
             assertThat(agent.command("status"))
                     .containsPattern("(?m)^10\\.77\\.0\\.100 +a +\\d+ s ago .* +b$")

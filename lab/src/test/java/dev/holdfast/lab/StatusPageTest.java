@@ -3,12 +3,10 @@ package dev.holdfast.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.lab.Router.Mode;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,30 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("soak")
 class StatusPageTest {
     private static final Duration SOON = Duration.ofSeconds(30);
-    private static final String EVIL = "<img src=x onerror=window.evil=1>";
-
-    /** What answers at an agent's port with a name that is none. */
-    private static HttpServer impostor(Host host) {
-        return host.call(() -> {
-            HttpServer server = HttpServer.create(new InetSocketAddress(host.address(), 9651), 0);
-            byte[] body = """
-                {"node": "%s", "version": "%s", "startsAt": null, "swarm": {"enabled": false}, "instances": [{
-                  "name": "%s", "state": "BACKUP", "since": "2026-01-02T03:04:05Z", "reason": "%s", "priority": 50,
-                  "effectivePriority": 50, "vrid": 51, "addresses": ["10.77.0.100/24"], "excludedAddresses": [],
-                  "faults": ["%s"], "vipConflicts": [], "trackers": [{"kind": "script", "name": "%s", "state": "DOWN",
-                  "detail": "%s", "weight": -10, "points": -10, "fault": false}]}],
-                  "timeline": [{"at": "2026-01-02T03:04:05Z", "kind": "instance", "subject": "%s", "what": "%s", "reason": "%s", "detail": ""}]}
-                """.replace("%s", EVIL).getBytes(StandardCharsets.UTF_8);
-            server.createContext("/", exchange -> {
-                try (exchange) {
-                    exchange.sendResponseHeaders(200, body.length);
-                    exchange.getResponseBody().write(body);
-                }
-            });
-            server.start();
-            return server;
-        });
-    }
+    private static final String EVIL = LyingAgent.EVIL;
 
     private static void awaitText(Browser browser, String selector, String... parts) {
         Await.until(
@@ -88,14 +63,15 @@ class StatusPageTest {
         Host b = lab.host("b");
         Host c = lab.host("c");
         Host viewer = lab.host("viewer");
-        HttpServer impostor = impostor(c);
-        lab.closeWithLab(() -> impostor.stop(0));
         AgentProcess agentA =
-                AgentProcess.start(a, Router.of(Mode.V3_UNICAST, 200, b, c).holdfast(a));
+                AgentProcess.start(a, Router.of(Mode.V3_UNICAST, 200, b, c).holdfast(a) + AgentCluster.sameSecret(a));
         AgentProcess agentB = AgentProcess.start(
-                b, Router.of(Mode.V3_UNICAST, 100, a, c).holdfast(b, "track { scripts = [spare] }", """
+                b,
+                Router.of(Mode.V3_UNICAST, 100, a, c).holdfast(b, "track { scripts = [spare] }", """
                     scripts.spare { command = ["/usr/bin/false"], interval = 1s, timeout = 1s, rise = 1, fall = 1, weight = -20 }
-                    """));
+                    """)
+                        + AgentCluster.sameSecret(b));
+        LyingAgent.start(c, a.read("peers").strip(), List.of(a, b), "cluster", List.of("node"));
         agentA.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
         Browser browser = Browser.start(viewer);
         lab.closeWithLab(browser);

@@ -11,11 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One trial of healing: a filled Swarm of real engines, an agent on each host ({@code m1} has the highest priority, and so
+ * One trial of healing: a filled Swarm of real engines, an {@link AgentCluster} on its hosts ({@code m1} has the highest priority, and so
  * the address), something bad that happens to it, and what came of it. That goes into the {@link MatrixReport}, whether
  * the trial went well or not.
  */
@@ -35,7 +34,7 @@ final class SwarmTrial {
      *
      * @param hold of healing
      * @param proxies whether somebody stands between each agent and its engine: {@link #proxy}
-     * @param promises whether a force needs the promises of most agents: policy {@code quorum}, and a channel between them
+     * @param promises whether a force needs the promises of most agents: policy {@code quorum}
      * @param served whether there are services that talk to each other, and a client that lives from them
      * @param restarts whether each agent can restart its engine, as on a host with systemd
      */
@@ -88,7 +87,6 @@ final class SwarmTrial {
     private final Contents before;
     private final Map<Dockerd, EngineProxy> proxies = new LinkedHashMap<>();
     private final Map<Dockerd, AgentProcess> agents = new LinkedHashMap<>();
-    private final Map<Host, String> moved = new LinkedHashMap<>();
     private final Map<String, Double> seconds = new LinkedHashMap<>();
     private final List<String> remarks = new ArrayList<>();
     private final @Nullable ServiceClient client;
@@ -219,33 +217,21 @@ final class SwarmTrial {
     // ---- agents
 
     private void startAgents() {
-        for (Dockerd engine : cluster.engines()) {
-            agents.put(engine, AgentProcess.launch(engine.host(), config(engine, "")));
-        }
-        agents.values().forEach(AgentProcess::awaitUp);
+        AgentCluster joined = new AgentCluster();
+        cluster.engines().forEach(engine -> agents.put(engine, joined.add(engine.host(), config(engine, ""))));
         Dockerd first = cluster.managers().getFirst();
         lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
         cluster.managers().forEach(engine -> agent(engine).awaitSwarmState("HAS_LEADER", SOON));
     }
 
     private String config(Dockerd engine, String swarm) {
-        int priority = 200 - 10 * cluster.engines().indexOf(engine);
         return """
             holdfast {
-              node = %s
               vrrp {
-                version = 3
-                instances.%s {
-                  interface = %s
-                  virtual-router-id = %d
-                  priority = %d
-                  advert-interval = 500ms
-                  addresses = ["%s/24"]
-                }
-                %s
-              }
-              %s
-              swarm {
+                    instances.VI_1 { version = 3, advert-interval = 500ms }
+                    %s
+                  }
+                  swarm {
                 docker-host = "%s"
                 heal { policy = %s, hold = %ds, boot-grace = %ds, patience = 0s, backoff { min = 1s, max = 5s } }
                 %s
@@ -253,14 +239,7 @@ final class SwarmTrial {
               }
             }
             """.formatted(
-                        engine.host().name(),
-                        Router.INSTANCE,
-                        engine.host().interfaceName(),
-                        Router.ID,
-                        priority,
-                        Router.VIP,
                         secondMaster == null ? "" : secondInstance(engine),
-                        setup.promises() ? peers(engine.host()) : "",
                         setup.proxies() ? proxy(engine).url() : engine.url(),
                         setup.promises() ? "quorum" : "guarded",
                         setup.hold().toSeconds(),
@@ -285,25 +264,11 @@ final class SwarmTrial {
         lab.awaitSoleHolder(engine.host(), SECOND_VIP, SOON);
     }
 
-    private String peers(Host host) {
-        return "peers { agents = [%s], secret { file = \"%s\" } }"
-                .formatted(
-                        cluster.engines().stream()
-                                .map(each -> '"'
-                                        + moved.getOrDefault(
-                                                each.host(), each.host().address())
-                                        + '"')
-                                .collect(Collectors.joining(", ")),
-                        host.writeSecret("peers", "a secret of more than thirty-two bytes\n"));
-    }
-
-    /** Gives a host another address in the place of its own, and tells all agents. */
+    /** Gives a host another address in the place of its own. */
     void move(Dockerd engine, String address) {
         Host host = engine.host();
         host.exec("ip", "addr", "del", host.address() + "/24", "dev", host.interfaceName());
         host.exec("ip", "addr", "add", address + "/24", "dev", host.interfaceName());
-        moved.put(host, address);
-        cluster.engines().forEach(each -> configure(each, ""));
     }
 
     /** Gives an agent other keys in its section {@code swarm}, in place of those from before. */

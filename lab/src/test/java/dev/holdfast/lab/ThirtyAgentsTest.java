@@ -30,7 +30,7 @@ class ThirtyAgentsTest {
         for (int count : List.of(3, AGENTS)) {
             while (agents.size() < count) {
                 Host host = lab.host("h" + agents.size());
-                agents.add(AgentProcess.start(host, config(host, agents.size())));
+                agents.add(AgentProcess.start(host, config(host, agents.size()) + AgentCluster.sameSecret(host)));
             }
             AgentProcess first = agents.getFirst();
             Await.untilEqual(

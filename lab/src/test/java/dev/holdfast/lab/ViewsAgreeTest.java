@@ -47,7 +47,8 @@ class ViewsAgreeTest {
 
     private static String config(Host host, int priority, String more) {
         return Router.of(Mode.V3_FAST, priority)
-                .holdfast(host, more, "scripts.broken { command = [\"/bin/false\"], interval = 1s, fall = 1 }");
+                        .holdfast(host, more, "scripts.broken { command = [\"/bin/false\"], interval = 1s, fall = 1 }")
+                + AgentCluster.sameSecret(host);
     }
 
     @Test
@@ -77,9 +78,11 @@ class ViewsAgreeTest {
     void hostsThatNeverAgreedFindEachOtherAndAFirewallIsNotADeadHost(Lab lab) {
         Host hostA = lab.host("a");
         Host hostB = lab.host("b");
-        String configB = Router.of(Mode.V2_PASS, 100).holdfast(hostB);
-        AgentProcess a = AgentProcess.start(hostA, Router.of(Mode.V2_PASS, 200).holdfast(hostA));
-        AgentProcess b = AgentProcess.start(hostB, configB.replace("1161", "wrong"));
+        String configB = Router.of(Mode.V2_PASS, 100).holdfast(hostB) + AgentCluster.sameSecret(hostB)
+                + "holdfast.peers.seeds = [\"" + hostA.address() + "\"]";
+        AgentProcess a = AgentProcess.start(
+                hostA, Router.of(Mode.V2_PASS, 200).holdfast(hostA) + AgentCluster.sameSecret(hostA));
+        AgentProcess b = AgentProcess.start(hostB, configB.replace("\"1161\"", "wrong"));
         Supplier<List<String>> problems = () -> a.cluster().path("problems").findValuesAsText("code");
         Await.until(
                 "two MASTERs and the reason",
@@ -87,12 +90,12 @@ class ViewsAgreeTest {
                 () -> problems.get().containsAll(List.of("two-masters", "adverts-refused")));
 
         b.reload(configB);
-        hostB.exec("iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--dport", "9651", "-j", "DROP");
+        hostB.exec("iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--dport", "9652", "-j", "DROP");
 
         Await.until(
                 "the firewall to be named",
                 SOON,
-                () -> a.cluster().path("problems").toString().contains("Holdfast runs there"));
+                () -> a.cluster().path("problems").toString().contains("it reported a moment ago"));
         assertThat(problems.get()).doesNotContain("nobody-takes-over");
     }
 

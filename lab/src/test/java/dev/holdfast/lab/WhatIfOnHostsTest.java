@@ -57,7 +57,8 @@ class WhatIfOnHostsTest {
         List<AgentProcess> agents = ranked.stream()
                 .map(host -> AgentProcess.start(
                         host,
-                        Router.of(Mode.V3_FAST, 200 - 20 * ranked.indexOf(host)).holdfast(host)))
+                        Router.of(Mode.V3_FAST, 200 - 20 * ranked.indexOf(host)).holdfast(host)
+                                + AgentCluster.sameSecret(host)))
                 .toList();
         for (int round = 0; round < 4; round++) {
             lab.awaitSoleHolder(ranked.getFirst(), Router.VIP, SOON);

@@ -1,7 +1,6 @@
 package dev.holdfast.lab.bench;
 
-import dev.holdfast.lab.AgentProcess;
-import dev.holdfast.lab.Await;
+import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Keepalived;
@@ -32,7 +31,7 @@ import java.util.stream.DoubleStream;
  * @param lost how many of them are cut off
  */
 record ManagersLost(int managers, int lost) implements Figure {
-    private static final String VIP = RouterConfig.VIP;
+    private static final String VIP = AgentCluster.VIP;
     private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
     private static final Duration LEADER_LIMIT = Duration.ofMinutes(3);
     private static final Duration CUT = Duration.ofMinutes(1);
@@ -132,8 +131,15 @@ record ManagersLost(int managers, int lost) implements Figure {
         SwarmCluster cluster = SwarmCluster.start(lab, managers, 0);
         SwarmCluster.Contents before =
                 SwarmCluster.Contents.of(cluster.managers().getFirst());
+        AgentCluster joined = new AgentCluster();
         for (Dockerd engine : cluster.managers()) {
-            launch(contender, engine, 100 - 10 * cluster.managers().indexOf(engine));
+            switch (contender) {
+                case HOLDFAST -> joined.add(engine, "");
+                case KEEPALIVED ->
+                    Keepalived.launch(
+                            engine.host(),
+                            keepalived(engine, 100 - 10 * cluster.managers().indexOf(engine)));
+            }
         }
         lab.awaitSoleHolder(cluster.managers().getFirst().host(), VIP, SETTLE_LIMIT);
         List<Dockerd> gone = cluster.managers().subList(0, lost);
@@ -167,33 +173,6 @@ record ManagersLost(int managers, int lost) implements Figure {
                 + contents.secrets().size()
                 + contents.configs().size()
                 + contents.networks().size();
-    }
-
-    private static void launch(Contender contender, Dockerd engine, int priority) {
-        Host host = engine.host();
-        switch (contender) {
-            case HOLDFAST -> {
-                AgentProcess agent = AgentProcess.launch(host, holdfast(engine, priority));
-                Await.until(
-                        "the agent of " + host + " to be up", SETTLE_LIMIT, () -> agent.httpStatus("/healthz") != 0);
-            }
-            case KEEPALIVED -> Keepalived.launch(host, keepalived(engine, priority));
-        }
-    }
-
-    private static String holdfast(Dockerd engine, int priority) {
-        return """
-                holdfast {
-                  node = %s
-                  vrrp.instances.VI_1 {
-                    interface = %s
-                    virtual-router-id = 51
-                    priority = %d
-                    addresses = ["%s/24"]
-                  }
-                  swarm.docker-host = "%s"
-                }
-                """.formatted(engine.host().name(), engine.host().interfaceName(), priority, VIP, engine.url());
     }
 
     private static String keepalived(Dockerd engine, int priority) {

@@ -1,5 +1,6 @@
 package dev.holdfast.lab.demo;
 
+import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
@@ -27,14 +28,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The story of the demo: an address that moves, and a Swarm that is healed. */
 final class Story {
-    private static final String VIP = "10.77.0.100";
-    private static final String INSTANCE = "VI_1";
+    private static final String VIP = AgentCluster.VIP;
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final Duration RAFT = Duration.ofSeconds(90);
     /** What takes less would be over before anybody has looked. */
     private static final Duration TIME_TO_WATCH = Duration.ofSeconds(3);
 
-    private static final int[] PRIORITIES = {200, 150, 100};
+    private static final int HOSTS = 3;
 
     private final Lab lab;
     private final Timeline timeline;
@@ -107,7 +107,7 @@ final class Story {
                 "Three small hosts on this machine will show it: own network, own Docker engine, one cable each.");
         timeline.chapter("1. Three hosts, one virtual IP");
         lab.gateway();
-        for (int i = 0; i < PRIORITIES.length; i++) {
+        for (int i = 0; i < HOSTS; i++) {
             Host host = lab.host("cube0" + (i + 1));
             hosts.add(host);
             timeline.event(name(host) + " has address " + host.address());
@@ -160,42 +160,38 @@ final class Story {
     }
 
     private void startAgents() {
-        for (int i = 0; i < hosts.size(); i++) {
-            Host host = hosts.get(i);
-            agents.put(host, AgentProcess.launch(host, config(host, PRIORITIES[i])));
+        AgentCluster joined = new AgentCluster();
+        for (Host host : hosts) {
+            String command = agents.isEmpty()
+                    ? "holdfast init --vip " + VIP
+                    : "holdfast join " + hosts.getFirst().address();
+            agents.put(host, joined.add(host, keys(host)));
+            timeline.event("on " + name(host) + ": " + style.bold(command));
         }
-        agents.values().forEach(AgentProcess::awaitUp);
-        timeline.event("holdfast runs on each, with priorities 200, 150 and 100");
+        timeline.note("They share one secret now. The demo adds faster adverts, shorter waits and an HTTP check.");
         lab.awaitSoleHolder(hosts.getFirst(), VIP, SOON);
         timeline.event(name(hosts.getFirst()) + " has the highest priority: it is " + style.good("MASTER")
                 + " and holds the virtual IP " + style.bold(VIP));
     }
 
-    private String config(Host host, int priority) {
+    private String keys(Host host) {
         Dockerd engine = engines.get(host);
         String swarm = engine == null
                 ? "swarm.enabled = false"
-                : "swarm { docker-host = \"%s\", heal { policy = guarded, hold = 5s, patience = 0s } }"
-                        .formatted(engine.url());
+                : "swarm { docker-host = \"%s\", heal { hold = 5s, patience = 0s } }".formatted(engine.url());
         return """
             holdfast {
-              node = %s
               vrrp {
-                version = 3
-                instances.%s {
-                  interface = eth0
-                  virtual-router-id = 51
-                  priority = %d
-                  advert-interval = 100ms
-                  addresses = ["%s/24"]
+                    instances.VI_1 {
+                      version = 3
+                      advert-interval = 100ms
                   %s
                 }
-                checks.web { http = "http://127.0.0.1/", interval = 250ms, timeout = 3s, fall = 3, weight = -120 }
+                checks.web { http = "http://127.0.0.1/", interval = 250ms, timeout = 3s, fall = 3, weight = -50 }
               }
               %s
             }
-            """.formatted(
-                        host.name(), INSTANCE, priority, VIP, engine == null ? "" : "track.checks =" + " [web]", swarm);
+            """.formatted(engine == null ? "" : "track.checks =" + " [web]", swarm);
     }
 
     private Probe startProbe() {

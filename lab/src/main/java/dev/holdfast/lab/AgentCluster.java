@@ -1,0 +1,65 @@
+package dev.holdfast.lab;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Sets hosts up as a user does: {@code holdfast init} on the first, {@code holdfast join} on each other one. */
+public final class AgentCluster {
+
+    /** The virtual address. */
+    public static final String VIP = "10.77.0.100";
+
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    private final List<AgentProcess> agents = new ArrayList<>();
+
+    /**
+     * Sets a host up, starts its agent, and waits until all agents reach each other. Each host gets a lower priority than the one before.
+     *
+     * @param keys what a user would append to the written file
+     */
+    public AgentProcess add(Host host, String keys) {
+        if (agents.isEmpty()) {
+            setUp(host, "init", "--vip", VIP, "--yes");
+        } else {
+            Host first = agents.getFirst().host();
+            String token = first.exec(AgentProcess.executable().toString(), "token", "-c", file(first));
+            setUp(
+                    host,
+                    "join",
+                    first.address(),
+                    "--token-file",
+                    host.writeSecret("token", token).toString());
+        }
+        AgentProcess agent = AgentProcess.startAsSetUp(host, keys);
+        agents.add(agent);
+        agents.forEach(each -> Await.until(
+                each.host() + " to reach the other agents",
+                LIMIT,
+                () -> each.status().at("/peers/connected").asInt() >= agents.size() - 1));
+        return agent;
+    }
+
+    /** The same on the host of an engine, whose socket is not at the usual place. */
+    public AgentProcess add(Dockerd engine, String keys) {
+        return add(engine.host(), "holdfast.swarm.docker-host = \"" + engine.url() + "\"\n" + keys);
+    }
+
+    /** The faster way of automation: lines for a configuration that give each host the same secret. */
+    public static String sameSecret(Host host) {
+        return "\nholdfast.peers { secret.file = \"%s\", sign-adverts = always }\n"
+                .formatted(host.writeSecret("peers", "a secret of more than thirty-two bytes\n"));
+    }
+
+    private static void setUp(Host host, String... words) {
+        List<String> command = new ArrayList<>(List.of(AgentProcess.executable().toString()));
+        command.addAll(List.of(words));
+        command.addAll(List.of("--node", host.name(), "--output", file(host)));
+        host.exec(LIMIT, command.toArray(String[]::new));
+    }
+
+    private static String file(Host host) {
+        return host.folder().resolve("holdfast.conf").toString();
+    }
+}
