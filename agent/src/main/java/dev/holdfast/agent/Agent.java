@@ -219,12 +219,12 @@ public final class Agent {
                     .start(() -> engine.rehearse(VrrpEngine.REHEARSALS_TO_COMPILE));
         }
         trackers.apply(config.vrrp());
-        // The first Unix socket loads the security providers, and the first advert need not wait for that.
-        events.serve(runDir.listen(RunDir.eventSocket(runDir.path())));
+        // The servers load many classes, and the first advert need not wait for that.
+        events.serve(runDir);
         control = ControlServer.open(
                 runDir,
                 ControlCommands.handlers(views, () -> config, engine, swarm, swarmPolls, peers, probes, this::reload));
-        http = new HttpApi(config.http().listen(), pages.get(), streams);
+        http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages.get(), streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);
         views.start();
@@ -338,7 +338,7 @@ public final class Agent {
         applySwarmAndPeers(next);
         if (http != null && !before.http().equals(next.http())) {
             http.close();
-            http = new HttpApi(next.http().listen(), pages.get(), streams);
+            http = new HttpApi(next.http().listen(), next.http().allowedHosts(), pages.get(), streams);
         }
         LogSetup.apply(next.log(), Path.of(loaded.positions().file()));
         reloads.incrementAndGet();

@@ -80,6 +80,7 @@ class StatusPageStatesTest {
         States feed = new States();
         try (HttpApi api = new HttpApi(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        List.of(),
                         none(),
                         new ServerSentEvents(feed));
                 Browser browser = Browser.start(folder)) {

@@ -156,6 +156,14 @@ public final class HoconLoader {
         HttpConfig httpConfig = new HttpConfig(
                 http.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
                         .orElseGet(() -> SocketAddresses.listen("0.0.0.0:9651")),
+                http
+                        .list(
+                                "allowed-hosts",
+                                "a DNS name without a port, such as swarm.example.com",
+                                SocketAddresses::dnsName)
+                        .stream()
+                        .map(HoconSection.Placed::value)
+                        .toList(),
                 http.bool("keepalived-metrics", false));
         http.finish();
 

@@ -44,9 +44,10 @@ public record HoldfastConfig(
      * The read-only HTTP interface.
      *
      * @param listen a literal address and a port 1..65535; default {@code 0.0.0.0:9651}
+     * @param allowedHosts DNS names to answer under, besides this host's own
      * @param keepalivedMetrics whether {@code /metrics} also exports the metric names of keepalived-exporter
      */
-    public record HttpConfig(InetSocketAddress listen, boolean keepalivedMetrics) {}
+    public record HttpConfig(InetSocketAddress listen, List<String> allowedHosts, boolean keepalivedMetrics) {}
 
     /**
      * The channel between the agents.

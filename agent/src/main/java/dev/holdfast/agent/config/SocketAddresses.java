@@ -43,4 +43,11 @@ final class SocketAddresses {
         String host = bracketed.matches() ? bracketed.group(1) : text;
         return new InetSocketAddress(IpAddress.parse(host).toInetAddress(), defaultPort);
     }
+
+    static String dnsName(String text) {
+        if (!text.matches("[A-Za-z0-9_][A-Za-z0-9._-]{0,253}")) {
+            throw new IllegalArgumentException();
+        }
+        return text;
+    }
 }

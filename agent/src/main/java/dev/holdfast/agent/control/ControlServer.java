@@ -5,25 +5,25 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.holdfast.peer.net.Deadline;
+import dev.holdfast.peer.net.Listener;
+import dev.holdfast.peer.net.NetworkLoop;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.LineBasedFrameDecoder;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.ClosedChannelException;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,9 +41,6 @@ public final class ControlServer implements AutoCloseable {
     /** The commands whose results are also public over HTTP. */
     static final Set<String> PUBLIC_COMMANDS = Set.of("status", "status-all");
 
-    /** The maximum number of connections per socket. */
-    private static final int MAX_CLIENTS = 16;
-
     private static final Logger LOG = LoggerFactory.getLogger(ControlServer.class);
 
     /** Carries out one command. */
@@ -58,21 +55,13 @@ public final class ControlServer implements AutoCloseable {
         JsonNode handle(JsonNode request) throws ControlException, InterruptedException;
     }
 
-    /** A socket and the commands that it accepts. */
-    private record Endpoint(
-            Path socket, ServerSocketChannel server, Map<String, Answerer> commands, Semaphore clients) {
-        Endpoint(Path socket, ServerSocketChannel server, Map<String, Answerer> commands) {
-            this(socket, server, commands, new Semaphore(MAX_CLIENTS));
-        }
-    }
-
     /** Builds the encoded answer to a request. */
     @FunctionalInterface
     private interface Answerer {
         byte[] answer(JsonNode request) throws ControlException, InterruptedException;
     }
 
-    private final List<Endpoint> endpoints = new ArrayList<>();
+    private final Map<Path, Listener> listeners = new HashMap<>();
     private final Duration clientTimeout;
 
     /** By default, Jackson would cache thousands of field names that clients invent. */
@@ -83,12 +72,8 @@ public final class ControlServer implements AutoCloseable {
                 .build());
     }
 
-    private final ScheduledThreadPoolExecutor deadlines = new ScheduledThreadPoolExecutor(
-            1, Thread.ofPlatform().daemon().name("control-deadlines").factory());
-
     private ControlServer(Duration clientTimeout) {
         this.clientTimeout = clientTimeout;
-        deadlines.setRemoveOnCancelPolicy(true);
     }
 
     /**
@@ -114,14 +99,14 @@ public final class ControlServer implements AutoCloseable {
         Path controlSocket = RunDir.socket(runDir.path());
         Path statusSocket = RunDir.statusSocket(runDir.path());
         try {
-            control.endpoints.add(new Endpoint(controlSocket, runDir.listen(controlSocket), all));
-            control.endpoints.add(new Endpoint(statusSocket, runDir.listenPublic(statusSocket), publicCommands));
+            control.listeners.put(controlSocket, runDir.listen(controlSocket, client -> control.serve(client, all)));
+            control.listeners.put(
+                    statusSocket, runDir.listenPublic(statusSocket, client -> control.serve(client, publicCommands)));
         } catch (IOException | IllegalArgumentException e) {
             control.close();
             String reason = e instanceof IOException io ? RunDir.reason(io) : String.valueOf(e.getMessage());
             throw new IOException("the control socket " + controlSocket + " can't be opened: " + reason, e);
         }
-        control.endpoints.forEach(endpoint -> Thread.ofVirtual().name("control").start(() -> control.accept(endpoint)));
         return control;
     }
 
@@ -152,116 +137,66 @@ public final class ControlServer implements AutoCloseable {
     /** Closes and removes the sockets. */
     @Override
     public void close() {
-        deadlines.shutdownNow();
-        for (Endpoint endpoint : endpoints) {
+        listeners.forEach((socket, listener) -> {
+            listener.close();
             try {
-                endpoint.server().close();
-                Files.deleteIfExists(endpoint.socket());
+                Files.deleteIfExists(socket);
             } catch (IOException e) {
-                LOG.warn("{} can't be removed: {}", endpoint.socket(), RunDir.reason(e));
+                LOG.warn("{} can't be removed: {}", socket, RunDir.reason(e));
             }
-        }
+        });
     }
 
-    private void accept(Endpoint endpoint) {
-        while (endpoint.server().isOpen()) {
-            try {
-                SocketChannel client = endpoint.server().accept();
-                if (endpoint.clients().tryAcquire()) {
-                    Thread.ofVirtual().name("control-client").start(() -> serve(endpoint, client));
-                } else {
-                    client.close();
+    private void serve(Channel client, Map<String, Answerer> commands) {
+        // The time limit applies to reading and writing, not to running the command.
+        Deadline deadline = new Deadline(client, () -> NetworkLoop.close(client));
+        deadline.start(clientTimeout);
+        client.pipeline().addLast(new LineBasedFrameDecoder(MAX_REQUEST - 1, true, true));
+        client.pipeline().addLast(new SimpleChannelInboundHandler<ByteBuf>() {
+            @Override
+            protected void channelRead0(ChannelHandlerContext context, ByteBuf line) {
+                String request = line.toString(StandardCharsets.UTF_8);
+                replyOnce(() -> answer(commands, request));
+            }
+
+            @Override
+            public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+                replyOnce(() -> refusal("a request is one line of at most " + MAX_REQUEST + " bytes"));
+            }
+
+            // Stops reading. So a client keeps its place until its command ends, and the threads are limited too.
+            private void replyOnce(Supplier<byte[]> reply) {
+                if (client.config().isAutoRead()) {
+                    client.config().setAutoRead(false);
+                    deadline.cancel();
+                    Thread.startVirtualThread(() -> {
+                        try {
+                            var _ = client.writeAndFlush(Unpooled.wrappedBuffer(reply.get()))
+                                    .addListener(ChannelFutureListener.CLOSE);
+                        } finally {
+                            client.eventLoop().execute(() -> deadline.start(clientTimeout));
+                        }
+                    });
                 }
-            } catch (ClosedChannelException e) {
-                return;
-            } catch (IOException e) {
-                LOG.warn("the control socket can't accept a connection: {}", e.getMessage());
-                try {
-                    // Out of descriptors, most likely: without a pause this loop would take a whole core.
-                    Thread.sleep(Duration.ofMillis(200));
-                } catch (InterruptedException interrupted) {
-                    return;
-                }
             }
-        }
+        });
     }
 
-    private void serve(Endpoint endpoint, SocketChannel client) {
-        try (client) {
-            // The time limit applies to reading and writing, not to running the command.
-            String request;
-            ScheduledFuture<?> deadline = closeOnTimeout(client);
-            try {
-                request = readLine(client);
-            } finally {
-                deadline.cancel(false);
-            }
-            ByteBuffer answer = ByteBuffer.wrap(answer(endpoint, request));
-            deadline = closeOnTimeout(client);
-            try {
-                while (answer.hasRemaining()) {
-                    client.write(answer);
-                }
-            } finally {
-                deadline.cancel(false);
-            }
-        } catch (IOException e) {
-            LOG.debug("a client of the control socket disconnected: {}", e.toString());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the control socket was closed before an answer");
-        } finally {
-            endpoint.clients().release();
-        }
-    }
-
-    private ScheduledFuture<?> closeOnTimeout(SocketChannel client) {
-        return deadlines.schedule(() -> closeSlowClient(client), clientTimeout.toNanos(), TimeUnit.NANOSECONDS);
-    }
-
-    private static void closeSlowClient(SocketChannel client) {
+    private static byte[] answer(Map<String, Answerer> commands, String line) {
         try {
-            client.close();
-        } catch (IOException e) {
-            LOG.debug("the connection of a slow client can't be closed: {}", e.toString());
-        }
-    }
-
-    private static String readLine(SocketChannel client) throws IOException {
-        ByteBuffer buffer = ByteBuffer.allocate(MAX_REQUEST);
-        while (buffer.hasRemaining()) {
-            if (client.read(buffer) < 0) {
-                break;
-            }
-            int end = buffer.position();
-            if (end > 0 && buffer.get(end - 1) == '\n') {
-                break;
-            }
-        }
-        return new String(buffer.array(), 0, buffer.position(), StandardCharsets.UTF_8);
-    }
-
-    private byte[] answer(Endpoint endpoint, String line) throws InterruptedException {
-        try {
-            if (!line.endsWith("\n")) {
-                throw new ControlException("a request is one line of at most " + MAX_REQUEST + " bytes");
-            }
             JsonNode request = Requests.JSON.readTree(line);
             String command = request.path("command").asText();
-            Answerer answerer = endpoint.commands().get(command);
+            Answerer answerer = commands.get(command);
             if (answerer == null) {
                 throw new ControlException("unknown command \"" + command + "\"; this socket accepts: "
-                        + String.join(
-                                ", ",
-                                endpoint.commands().keySet().stream().sorted().toList()));
+                        + String.join(", ", commands.keySet().stream().sorted().toList()));
             }
             return answerer.answer(request);
         } catch (ControlException e) {
             return refusal(String.valueOf(e.getMessage()));
         } catch (JsonProcessingException e) {
             return refusal("the request is not JSON");
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | InterruptedException e) {
             LOG.error("a control command failed", e);
             return refusal("the agent failed to answer; its log says why");
         }

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.control;
 
+import dev.holdfast.peer.net.Listener;
+import io.netty.channel.Channel;
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.function.Consumer;
 
 /** The folder of one running agent. */
 public final class RunDir implements Closeable {
@@ -20,6 +21,9 @@ public final class RunDir implements Closeable {
 
     /** In bytes; see unix(7). */
     private static final int MAX_SOCKET_PATH = 106;
+
+    /** For each socket. */
+    private static final int MAX_CLIENTS = 16;
 
     private final Path folder;
     private final FolderLock lock;
@@ -61,25 +65,24 @@ public final class RunDir implements Closeable {
      * Opens a socket that only this user may connect to, replacing one that a killed agent left. Creates it in a
      * private directory and then moves it, so other users never have access.
      */
-    public ServerSocketChannel listen(Path socket) throws IOException {
-        return listen(socket, "rw-------");
+    public Listener listen(Path socket, Consumer<Channel> onClient) throws IOException {
+        return listen(socket, onClient, "rw-------");
     }
 
-    /** As {@link #listen(Path)}, for all users of this host. */
-    ServerSocketChannel listenPublic(Path socket) throws IOException {
-        return listen(socket, "rw-rw-rw-");
+    /** As {@link #listen(Path, Consumer)}, for all users of this host. */
+    Listener listenPublic(Path socket, Consumer<Channel> onClient) throws IOException {
+        return listen(socket, onClient, "rw-rw-rw-");
     }
 
-    private ServerSocketChannel listen(Path socket, String permissions) throws IOException {
+    private Listener listen(Path socket, Consumer<Channel> onClient, String permissions) throws IOException {
         Path privateDir = folder.resolve("new");
         Path newSocket = privateDir.resolve("s");
         Files.deleteIfExists(newSocket);
         Files.deleteIfExists(privateDir);
         Files.createDirectory(
                 privateDir, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        Listener server = new Listener(UnixDomainSocketAddress.of(newSocket), MAX_CLIENTS, onClient);
         try {
-            server.bind(UnixDomainSocketAddress.of(newSocket));
             Files.setPosixFilePermissions(newSocket, PosixFilePermissions.fromString(permissions));
             Files.move(newSocket, socket, StandardCopyOption.ATOMIC_MOVE);
             Files.delete(privateDir);

@@ -1,8 +1,17 @@
 package dev.holdfast.agent.http;
 
+import dev.holdfast.peer.net.Listener;
+import io.netty.handler.codec.TooLongFrameException;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,48 +24,53 @@ import org.slf4j.LoggerFactory;
  */
 public final class HttpApi implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HttpApi.class);
-    private static final String TEXT = "text/plain; charset=utf-8";
     private static final String TOO_MANY_FILES = "too many open files in this process (ulimit -n)";
 
     private final InetSocketAddress listen;
-    private final Pages pages;
+    private final List<String> names;
+    private final Map<String, PageCache> pages;
     private final ServerSentEvents streams;
     private final Duration retryInterval;
     private final BooleanSupplier hasSpareDescriptors;
     private final Thread opener;
-    private final PageCache metrics;
-    private final PageCache health;
-    private final PageCache status;
-    private final PageCache cluster;
-    private @Nullable HttpServer server;
+    private volatile AllowedHosts allowedHosts = new AllowedHosts(Set.of());
+    private volatile @Nullable Listener server;
     private boolean closed;
 
-    /** Starts serving as soon as the address can be bound. */
-    public HttpApi(InetSocketAddress listen, Pages pages, ServerSentEvents streams) {
-        this(listen, pages, streams, Duration.ofSeconds(5), OpenFileLimit::hasRoom);
+    /**
+     * Starts serving as soon as the address can be bound.
+     *
+     * @param names DNS names to answer under, besides this host's own
+     */
+    public HttpApi(InetSocketAddress listen, List<String> names, Pages pages, ServerSentEvents streams) {
+        this(listen, names, pages, streams, Duration.ofSeconds(5), OpenFileLimit::hasRoom);
     }
 
     HttpApi(
             InetSocketAddress listen,
+            List<String> names,
             Pages pages,
             ServerSentEvents streams,
             Duration retryInterval,
             BooleanSupplier hasSpareDescriptors) {
         this.listen = listen;
-        this.pages = pages;
+        this.names = List.copyOf(names);
         this.streams = streams;
         this.retryInterval = retryInterval;
         this.hasSpareDescriptors = hasSpareDescriptors;
-        this.metrics = new PageCache(pages::metrics);
-        this.health = new PageCache(pages::health);
-        this.status = new PageCache(pages::status);
-        this.cluster = new PageCache(pages::cluster);
+        this.pages = Map.of(
+                "/metrics", new PageCache(pages::metrics),
+                "/healthz", new PageCache(pages::health),
+                "/readyz", new PageCache(pages::readiness),
+                "/api/v1/status", new PageCache(pages::status),
+                "/api/v1/cluster", new PageCache(pages::cluster));
         this.opener = Thread.ofVirtual().name("http-open").start(this::open);
     }
 
     /** Where it listens, or null while it can't. */
-    public synchronized @Nullable InetSocketAddress address() {
-        return server == null ? null : server.address();
+    public @Nullable InetSocketAddress address() {
+        Listener open = server;
+        return open == null ? null : (InetSocketAddress) open.address();
     }
 
     /** Stops serving and aborts running requests. */
@@ -70,26 +84,31 @@ public final class HttpApi implements AutoCloseable {
     }
 
     private void open() {
+        // Read the page now, not on the loop.
+        var _ = StatusPage.get();
+        String where = NetUtil.toSocketAddressString(listen);
         boolean warned = false;
         boolean serving = false;
         while (true) {
+            // DHCP may name the host after the agent has started.
+            allowedHosts = AllowedHosts.ofThisHost(names);
             try {
                 if (serving && !hasSpareDescriptors.getAsBoolean()) {
                     stopServing();
                     serving = false;
                     warned = true;
-                    LOG.warn("HTTP closes {} and its connections and will try again: {}", text(listen), TOO_MANY_FILES);
+                    LOG.warn("HTTP closes {} and its connections and will try again: {}", where, TOO_MANY_FILES);
                 } else if (!serving) {
                     serving = tryOpen();
                     if (!serving) {
                         return;
                     }
                     warned = false;
-                    LOG.info("HTTP listens on {}", text(listen));
+                    LOG.info("HTTP listens on {}", where);
                 }
             } catch (IOException e) {
                 if (!warned) {
-                    LOG.warn("HTTP can't listen on {}, will try again: {}", text(listen), e.getMessage());
+                    LOG.warn("HTTP can't listen on {}, will try again: {}", where, e.getMessage());
                     warned = true;
                 }
             }
@@ -116,77 +135,50 @@ public final class HttpApi implements AutoCloseable {
             // A server that starts only partly would leak its descriptors.
             throw new IOException(TOO_MANY_FILES);
         }
-        server = new HttpServer(listen, this::handle, streams::refused);
+        ClientLimits limits = new ClientLimits(streams::refused);
+        server = new Listener(
+                listen, Integer.MAX_VALUE, client -> new HttpExchange(client, limits, this::route).start());
         return true;
     }
 
-    private void handle(HttpExchange exchange) throws IOException {
-        addSecurityHeaders(exchange);
-        String method = exchange.method();
-        if (exchange.errorStatus() > 0) {
-            send(
-                    exchange,
-                    new Pages.Page(
-                            exchange.errorStatus(),
-                            TEXT,
-                            "bad request: expected HTTP/1.1 and at most " + HttpServer.MAX_REQUEST + " bytes\n"));
-        } else if (!method.equals("GET") && !method.equals("HEAD")) {
+    private void route(HttpRequest request, HttpExchange exchange) {
+        String path = path(request);
+        if (path == null) {
+            exchange.refuse(
+                    request.decoderResult().cause() instanceof TooLongFrameException ? 431 : 400,
+                    "bad request: expected HTTP/1.1 and at most " + HttpExchange.MAX_REQUEST + " bytes");
+        } else if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
             exchange.header("Allow", "GET, HEAD");
-            send(exchange, new Pages.Page(405, TEXT, "only GET and HEAD: nothing can be changed here\n"));
-        } else if (exchange.path().equals("/api/v1/events") && method.equals("GET")) {
-            exchange.header("Content-Type", "text/event-stream");
-            streams.serve(exchange);
+            exchange.refuse(405, "only GET and HEAD: nothing can be changed here");
+        } else if (!allowedHosts.permits(path, request.headers())) {
+            HttpRefusal refusal = HttpRefusal.UNKNOWN_HOST;
+            streams.refused(refusal);
+            exchange.refuse(403, refusal.label() + ": " + refusal.text());
+        } else if (pages.containsKey(path)) {
+            exchange.send(pages.get(path).get());
+        } else if (path.equals("/api/v1/events")) {
+            exchange.stream(request, "text/event-stream", () -> streams.serve(exchange));
+        } else if (path.equals("/")) {
+            exchange.header("Content-Security-Policy", StatusPage.get().contentSecurityPolicy());
+            exchange.send(StatusPage.get().answer());
         } else {
-            page(exchange);
+            exchange.send(
+                    PageCache.Answer.text(
+                            404,
+                            "not found; the paths are /, /api/v1/status, /api/v1/cluster, /api/v1/events, /metrics, /healthz and /readyz"));
         }
     }
 
-    private void page(HttpExchange exchange) throws IOException {
-        switch (exchange.path()) {
-            case "/metrics" -> send(exchange, metrics.get());
-            case "/healthz" -> send(exchange, health.get());
-            case "/readyz" -> send(exchange, pages.readiness());
-            case "/api/v1/status" -> send(exchange, status.get());
-            case "/api/v1/cluster" -> send(exchange, cluster.get());
-            case "/api/v1/events" -> send(exchange, new Pages.Page(200, "text/event-stream", ""));
-            case "/" -> {
-                StatusPage page = StatusPage.get();
-                exchange.header("Content-Security-Policy", page.contentSecurityPolicy());
-                send(exchange, page.answer());
-            }
-            default ->
-                send(
-                        exchange,
-                        new Pages.Page(
-                                404,
-                                TEXT,
-                                "not found; the paths are /, /api/v1/status, /api/v1/cluster,"
-                                        + " /api/v1/events, /metrics, /healthz and /readyz\n"));
+    /** {@return the decoded path without a query; null if the request is invalid} */
+    private static @Nullable String path(HttpRequest request) {
+        try {
+            return request.decoderResult().isSuccess()
+                            && request.protocolVersion().majorVersion() == 1
+                    ? URI.create(request.uri()).getPath()
+                    : null;
+        } catch (IllegalArgumentException e) {
+            return null;
         }
-    }
-
-    /** Tells browsers not to cache the response, guess its type, run scripts in it or embed it. */
-    private static void addSecurityHeaders(HttpExchange exchange) {
-        exchange.header("Cache-Control", "no-store");
-        exchange.header("X-Content-Type-Options", "nosniff");
-        exchange.header("Referrer-Policy", "no-referrer");
-        exchange.header("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'");
-    }
-
-    private static void send(HttpExchange exchange, Pages.Page page) throws IOException {
-        send(exchange, new PageCache.Answer(page));
-    }
-
-    private static void send(HttpExchange exchange, PageCache.Answer answer) throws IOException {
-        exchange.header("Content-Type", answer.contentType());
-        exchange.send(answer.status(), answer.body());
-    }
-
-    private static String text(InetSocketAddress address) {
-        String host = address.getAddress() == null
-                ? address.getHostString()
-                : address.getAddress().getHostAddress();
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + address.getPort();
     }
 
     /** The pages that the server offers. Several virtual threads may call these methods at once. */

@@ -1,189 +1,150 @@
 package dev.holdfast.agent.http;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.net.URI;
-import java.net.URISyntaxException;
-import java.nio.charset.StandardCharsets;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
-import java.util.Arrays;
-import java.util.LinkedHashMap;
-import java.util.Locale;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import dev.holdfast.agent.http.PageCache.Answer;
+import dev.holdfast.peer.net.Deadline;
+import dev.holdfast.peer.net.NetworkLoop;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.codec.DateFormatter;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.FutureListener;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** One request, and the answer to it. */
-final class HttpExchange {
-    private static final DateTimeFormatter DATE =
-            DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT);
-    private static final Map<Integer, String> REASON_PHRASES = Map.of(
-            200,
-            "OK",
-            400,
-            "Bad Request",
-            404,
-            "Not Found",
-            405,
-            "Method Not Allowed",
-            431,
-            "Request Header Fields Too Large",
-            503,
-            "Service Unavailable");
+/** One connection: one request without a body, and its answer. Both have a time limit. */
+final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
+    /** The limit for the request line, and for the headers, in bytes. */
+    static final int MAX_REQUEST = 8 * 1024;
 
-    /** Limits for discarding the rest of a refused request. */
-    private static final int DRAIN_BYTES = 64 * 1024;
+    private static final Logger LOG = LoggerFactory.getLogger(HttpExchange.class);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration LINGER = Duration.ofMillis(500);
 
-    private static final int DRAIN_MILLIS = 500;
-    private static final byte[] CRLF = {'\r', '\n'};
+    private final Channel client;
+    private final ClientLimits limits;
+    private final BiConsumer<HttpRequest, HttpExchange> router;
+    private final Deadline deadline;
 
-    private final Socket client;
-    private final ResponseMemoryLimit memoryLimit;
-    private final Map<String, String> headers = new LinkedHashMap<>();
-    private final String head;
-    private final String method;
-    private final String path;
-    private final boolean chunked;
-    private final int errorStatus;
-    private int status;
+    /** Browsers must not cache the response, guess its type, run scripts in it or embed it. */
+    private final HttpHeaders headers = new DefaultHttpHeaders()
+            .set("Connection", "close")
+            .set("Cache-Control", "no-store")
+            .set("X-Content-Type-Options", "nosniff")
+            .set("Referrer-Policy", "no-referrer")
+            .set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'");
 
-    /** @param head null if it was too long */
-    HttpExchange(Socket client, @Nullable String head, ResponseMemoryLimit memoryLimit) {
+    /** @param router runs on the loop */
+    HttpExchange(Channel client, ClientLimits limits, BiConsumer<HttpRequest, HttpExchange> router) {
         this.client = client;
-        this.memoryLimit = memoryLimit;
-        this.head = head == null ? "" : head;
-        String[] line = head == null
-                ? new String[0]
-                : head.lines().findFirst().orElse("").split(" ", -1);
-        @Nullable String requestPath = line.length == 3 && line[2].startsWith("HTTP/1.") ? path(line[1]) : null;
-        this.errorStatus = head == null ? 431 : requestPath == null ? 400 : 0;
-        this.method = requestPath == null ? "" : line[0];
-        this.path = requestPath == null ? "" : requestPath;
-        this.chunked = requestPath != null && !line[2].equals("HTTP/1.0");
+        this.limits = limits;
+        this.router = router;
+        this.deadline = new Deadline(client, () -> limits.cutOff(client));
     }
 
-    private static @Nullable String path(String target) {
-        try {
-            return target.equals("*") ? target : new URI(target).getPath();
-        } catch (URISyntaxException e) {
-            return null;
+    void start() {
+        limits.admit(client);
+        deadline.start(REQUEST_TIMEOUT);
+        client.pipeline().addLast(new HttpServerCodec(MAX_REQUEST, MAX_REQUEST, MAX_REQUEST), this);
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, HttpObject message) {
+        if (message instanceof HttpRequest request
+                && client.isActive()
+                && client.config().isAutoRead()) {
+            client.config().setAutoRead(false);
+            deadline.start(RESPONSE_TIMEOUT);
+            header("Date", DateFormatter.format(Date.from(Instant.now())));
+            router.accept(request, this);
         }
     }
 
-    /** The HTTP error status for an invalid request; 0 if it is valid. */
-    int errorStatus() {
-        return errorStatus;
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        LOG.debug("an HTTP connection failed: {}", cause.getClass().getName());
+        NetworkLoop.close(client);
     }
 
-    /** Such as {@code GET}. */
-    String method() {
-        return method;
-    }
-
-    /** Decoded and without a query. */
-    String path() {
-        return path;
-    }
-
-    /** The address that the client connected to. */
-    InetAddress localAddress() {
-        return client.getLocalAddress();
-    }
-
-    /** The client's address. */
-    InetAddress remoteAddress() {
-        return client.getInetAddress();
-    }
-
-    /** A header of the request; empty if it is not there. */
-    String requestHeader(String name) {
-        return head.lines()
-                .skip(1)
-                .filter(line -> line.regionMatches(true, 0, name + ":", 0, name.length() + 1))
-                .map(line -> line.substring(name.length() + 1).strip())
-                .findFirst()
-                .orElse("");
-    }
-
-    /** Sets a header of the answer. */
     void header(String name, String value) {
-        headers.put(name, value);
+        headers.set(name, value);
     }
 
-    /**
-     * Sends a complete response.
-     *
-     * @param body may be shared with other answers
-     */
-    void send(int code, byte[] body) throws IOException {
-        header("Content-Length", Integer.toString(body.length));
-        begin(code);
-        if (!method.equals("HEAD")) {
-            memoryLimit.write(client, body, 0, body.length);
-        }
+    /** Answers when the page is built. A client that is gone by then holds no memory. */
+    void send(Future<Answer> page) {
+        FutureListener<Answer> whenBuilt = built -> send(built.getNow());
+        var _ = page.addListener(whenBuilt);
+        var _ = client.closeFuture().addListener(_ -> {
+            var _ = page.removeListener(whenBuilt);
+        });
     }
 
-    /** Sends the status line and the headers. */
-    void begin(int code) throws IOException {
-        status = code;
-        StringBuilder head = new StringBuilder(512)
-                .append("HTTP/1.1 ")
-                .append(code)
-                .append(' ')
-                .append(REASON_PHRASES.getOrDefault(code, ""))
-                .append("\r\nDate: ")
-                .append(DATE.format(ZonedDateTime.now(ZoneOffset.UTC)))
-                .append("\r\nConnection: close\r\n");
-        if (chunked && !headers.containsKey("Content-Length")) {
-            head.append("Transfer-Encoding: chunked\r\n");
-        }
-        headers.forEach(
-                (name, value) -> head.append(name).append(": ").append(value).append("\r\n"));
-        client.getOutputStream().write(head.append("\r\n").toString().getBytes(StandardCharsets.ISO_8859_1));
+    void send(Answer answer) {
+        var _ = write(answer).addListener(ChannelFutureListener.CLOSE);
     }
 
-    /** Sends a part of the body. Call {@link #begin} first. */
-    void part(Part part) throws IOException {
-        int start = chunked ? 0 : part.start;
-        int end = chunked ? part.chunk.length : part.chunk.length - CRLF.length;
-        memoryLimit.write(client, part.chunk, start, end - start);
+    /** Closes a little later: unread input causes a reset, which could overtake the answer. */
+    void refuse(int status, String why) {
+        var _ = write(Answer.text(status, why)).addListener(_ -> {
+            var _ = ((DuplexChannel) client).shutdownOutput();
+            deadline.start(LINGER);
+        });
     }
 
-    /**
-     * Briefly reads the rest of a refused request. Closing with unread data could make the client lose the response.
-     */
-    void finish() throws IOException {
-        if (status < 400) {
-            return;
-        }
-        client.shutdownOutput();
-        client.setSoTimeout(DRAIN_MILLIS);
-        InputStream in = client.getInputStream();
-        byte[] rest = new byte[1024];
-        int read = 0;
-        for (int drained = 0; read >= 0 && drained < DRAIN_BYTES; drained += read) {
-            read = in.read(rest);
-        }
+    private ChannelFuture write(Answer answer) {
+        HttpResponse response = new DefaultFullHttpResponse(
+                HttpVersion.HTTP_1_1,
+                HttpResponseStatus.valueOf(answer.status()),
+                Unpooled.wrappedBuffer(answer.body()));
+        response.headers()
+                .set(headers)
+                .set("Content-Type", answer.contentType())
+                .setInt("Content-Length", answer.body().length);
+        return limits.write(client, response, answer.body());
     }
 
-    /** A part of a response, encoded once as a chunk (RFC 9112 section 7.1) and shared by all clients. */
-    static final class Part {
-        /** The empty chunk that ends a response. */
-        static final Part LAST = new Part("");
+    /** Answers with what {@code body} passes to {@link #part}. It gets a thread, which is interrupted when the client is gone. */
+    void stream(HttpRequest request, String contentType, Runnable body) {
+        HttpResponse head = new DefaultHttpResponse(
+                HttpVersion.HTTP_1_1, HttpResponseStatus.OK, headers.set("Content-Type", contentType));
+        HttpUtil.setTransferEncodingChunked(head, request.protocolVersion().minorVersion() > 0);
+        var _ = client.write(head);
+        Thread writer = Thread.startVirtualThread(() -> {
+            if (!request.method().equals(HttpMethod.HEAD)) {
+                body.run();
+            }
+            var _ = client.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT).addListener(ChannelFutureListener.CLOSE);
+        });
+        var _ = client.closeFuture().addListener(_ -> writer.interrupt());
+    }
 
-        private final byte[] chunk;
-        private final int start;
-
-        Part(String text) {
-            byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-            byte[] size = (Integer.toHexString(bytes.length) + "\r\n").getBytes(StandardCharsets.US_ASCII);
-            start = size.length;
-            chunk = Arrays.copyOf(size, start + bytes.length + CRLF.length);
-            System.arraycopy(bytes, 0, chunk, start, bytes.length);
-            System.arraycopy(CRLF, 0, chunk, start + bytes.length, CRLF.length);
-        }
+    /** Waits until a part of a stream is sent. {@return false if the client is gone} */
+    boolean part(byte[] shared) throws InterruptedException {
+        return limits.write(client, new DefaultHttpContent(Unpooled.wrappedBuffer(shared)), shared)
+                .await()
+                .isSuccess();
     }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.http;
 
-import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
@@ -12,23 +12,23 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves a {@link Feed} as server-sent events (WHATWG HTML, 9.2). A stream ends before the server's response timeout,
  * and the client reconnects. That timeout disconnects slow clients, so no stream stays open forever. Only
- * {@link HttpServer} limits the number of streams: with a separate limit, one client could take all of them.
+ * {@link ClientLimits} limits the number of streams: with a separate limit, one client could take all of them.
  */
 public final class ServerSentEvents {
     private static final Logger LOG = LoggerFactory.getLogger(ServerSentEvents.class);
 
-    /** Below {@link HttpServer}'s limit of 30 s, with room for a last write. */
+    /** Below {@link HttpExchange}'s limit of 30 s, with room for a last write. */
     static final Duration STREAM_LIFETIME = Duration.ofSeconds(25);
 
     /** The longest time between two events. After 1.5 s without one, the page treats the host as unreachable. */
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
 
-    private static final HttpExchange.Part BEGIN = new HttpExchange.Part("retry: 500\n\n");
-    private static final HttpExchange.Part HEARTBEAT = new HttpExchange.Part("event: beat\ndata: 1\n\n");
+    private static final byte[] BEGIN = bytes("retry: 500\n\n");
+    private static final byte[] HEARTBEAT = bytes("event: beat\ndata: 1\n\n");
 
     private final Feed feed;
     private final Map<HttpRefusal, Long> refusals = new EnumMap<>(HttpRefusal.class);
-    private HttpExchange.@Nullable Part latestPart;
+    private byte @Nullable [] latestPart;
     private long latestNumber;
 
     public ServerSentEvents(Feed feed) {
@@ -43,37 +43,34 @@ public final class ServerSentEvents {
     }
 
     /** Streams events until the stream's lifetime ends or the client disconnects. */
-    void serve(HttpExchange exchange) throws IOException {
+    void serve(HttpExchange exchange) {
         long end = System.nanoTime() + STREAM_LIFETIME.toNanos();
         try {
-            exchange.begin(200);
-            exchange.part(BEGIN);
+            byte[] next = BEGIN;
             long lastSent = 0;
-            for (long left = STREAM_LIFETIME.toNanos(); left > 0; left = end - System.nanoTime()) {
-                Optional<Feed.Version> version =
-                        feed.next(lastSent, Duration.ofNanos(Math.min(left, HEARTBEAT_INTERVAL.toNanos())));
-                if (version.isPresent()) {
-                    lastSent = version.get().number();
-                    exchange.part(encoded(version.get()));
-                } else {
-                    exchange.part(HEARTBEAT);
-                }
+            while (exchange.part(next) && end - System.nanoTime() > 0) {
+                Optional<Feed.Version> version = feed.next(lastSent, HEARTBEAT_INTERVAL);
+                lastSent = version.map(Feed.Version::number).orElse(lastSent);
+                next = version.map(this::encoded).orElse(HEARTBEAT);
             }
-            exchange.part(HttpExchange.Part.LAST);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     /** Encodes each version once, so that all clients share the bytes. */
-    private synchronized HttpExchange.Part encoded(Feed.Version version) {
-        HttpExchange.Part part = latestPart;
+    private synchronized byte[] encoded(Feed.Version version) {
+        byte[] part = latestPart;
         if (part == null || version.number() != latestNumber) {
-            part = new HttpExchange.Part("event: cluster\ndata: " + version.json() + "\n\n");
+            part = bytes("event: cluster\ndata: " + version.json() + "\n\n");
             latestPart = part;
             latestNumber = version.number();
         }
         return part;
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
     }
 
     /** Counts a refused client. */

@@ -60,6 +60,10 @@ final class EventBacklog {
         return Optional.of(entry);
     }
 
+    synchronized boolean isEmpty() {
+        return waiting.isEmpty();
+    }
+
     /** Stops accepting events. */
     synchronized void close() {
         closed = true;

@@ -1,9 +1,12 @@
 package dev.holdfast.agent.notify;
 
+import dev.holdfast.agent.control.RunDir;
 import dev.holdfast.agent.notify.EventBacklog.StampedEvent;
-import java.nio.channels.ServerSocketChannel;
+import dev.holdfast.peer.net.Listener;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,6 +21,8 @@ public final class EventPublisher implements AutoCloseable {
     /** How many events may wait for one reader. */
     public static final int BACKLOG_CAPACITY = 1024;
 
+    private static final Duration FLUSH_TIMEOUT = Duration.ofMillis(200);
+
     private final int capacity;
     private final Clock clock;
     private final LongAdder fifoLost = new LongAdder();
@@ -25,7 +30,7 @@ public final class EventPublisher implements AutoCloseable {
     private final Map<String, StampedEvent> lastTransitions = new LinkedHashMap<>();
     private final List<EventBacklog> readers = new ArrayList<>();
     private @Nullable EventFifo fifo;
-    private @Nullable EventSocket socket;
+    private volatile @Nullable Listener socket;
 
     /** Starts without a FIFO and without a socket. */
     public EventPublisher() {
@@ -73,9 +78,13 @@ public final class EventPublisher implements AutoCloseable {
         }
     }
 
-    /** Serves readers that connect to this socket, until {@link #close}. */
-    public synchronized void serve(ServerSocketChannel server) {
-        socket = new EventSocket(server, this::subscribe, this::unsubscribe);
+    /** Serves readers that connect to the event socket, until {@link #close}. */
+    public void serve(RunDir runDir) throws IOException {
+        socket = runDir.listen(RunDir.eventSocket(runDir.path()), client -> {
+            EventBacklog reader = subscribe();
+            var _ = client.closeFuture().addListener(_ -> unsubscribe(reader));
+            EventSocket.serve(client, reader);
+        });
     }
 
     /** The number of events that were dropped instead of written to the FIFO. */
@@ -91,13 +100,15 @@ public final class EventPublisher implements AutoCloseable {
     /** Waits briefly for pending events to be written, then stops. */
     @Override
     public void close() {
-        @Nullable EventSocket serving;
+        @Nullable Listener serving;
         synchronized (this) {
             serving = socket;
             socket = null;
+            readers.forEach(EventBacklog::close);
         }
         writeTo(Optional.empty());
         if (serving != null) {
+            serving.awaitClients(FLUSH_TIMEOUT);
             serving.close();
         }
     }
@@ -111,5 +122,6 @@ public final class EventPublisher implements AutoCloseable {
 
     private synchronized void unsubscribe(EventBacklog reader) {
         readers.remove(reader);
+        reader.close();
     }
 }

@@ -185,7 +185,8 @@ class HoconLoaderTest {
                         InetAddress.ofLiteral("fd00::70")));
         PeersConfig peers = new PeersConfig(
                 new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PeersConfig.PORT), List.of(), List.of());
-        HttpConfig http = new HttpConfig(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), false);
+        HttpConfig http =
+                new HttpConfig(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), List.of(), false);
         assertThat(loaded.config())
                 .isEqualTo(new HoldfastConfig(
                         "cube01", LogSetup.Format.TEXT, http, vrrp, swarm, ManagersConfig.defaults(), peers));

@@ -164,7 +164,7 @@ class ControlTest {
         Path longest =
                 folder.resolve("x".repeat(106 - RunDir.socket(folder).toString().length() - 1));
         try (RunDir taken = RunDir.take(longest);
-                var _ = taken.listen(RunDir.socket(longest))) {
+                var _ = taken.listen(RunDir.socket(longest), _ -> {})) {
             SocketChannel.open(UnixDomainSocketAddress.of(RunDir.socket(longest)))
                     .close();
         }
@@ -288,6 +288,7 @@ class ControlTest {
     private static String raw(Path socket, String request) throws IOException {
         try (SocketChannel channel = connect(socket)) {
             channel.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.UTF_8)));
+            channel.shutdownOutput();
             ByteArrayOutputStream all = new ByteArrayOutputStream();
             ByteBuffer buffer = ByteBuffer.allocate(1024);
             while (channel.read(buffer) >= 0) {

@@ -21,6 +21,8 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -37,6 +39,7 @@ class HttpApiTest {
 
     private final HttpClient client =
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(5)).build();
+    private volatile Runnable whileBuilding = () -> {};
     private final Pages pages = new Pages() {
         @Override
         public Page metrics() {
@@ -60,6 +63,7 @@ class HttpApiTest {
 
         @Override
         public Page cluster() {
+            whileBuilding.run();
             return new Page(200, "application/json", "{\"agents\":[]}\n");
         }
     };
@@ -69,7 +73,8 @@ class HttpApiTest {
 
     @BeforeEach
     void open() {
-        api = new HttpApi(ANY_PORT, pages, streams, Duration.ofMillis(50), spareDescriptors::get);
+        api = new HttpApi(
+                ANY_PORT, List.of("swarm.example.com"), pages, streams, Duration.ofMillis(50), spareDescriptors::get);
         await().until(() -> api.address() != null);
     }
 
@@ -146,6 +151,49 @@ class HttpApiTest {
         assertThat(answer.headers().firstValue("Allow")).contains("GET, HEAD");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"/", "/api/v1/status", "/api/v1/cluster", "/api/v1/events", "/metrics", "/%6detrics?x"})
+    void aWebSiteThatPointsItsNameHereReadsNothing(String path) throws Exception {
+        String rest = path + " HTTP/1.1\r\nAccept-Language: en\r\nHost: ";
+        assertThat(raw("GET " + rest + "evil.example:9651\r\n\r\n"))
+                .startsWith("HTTP/1.1 403 ")
+                .contains("unknown-host", "holdfast.http.allowed-hosts")
+                .doesNotContain("evil");
+        assertThat(streams.refusals()).containsEntry(HttpRefusal.UNKNOWN_HOST, 1L);
+        assertThat(raw("HEAD " + rest + "swarm.example.com:9651\r\n\r\n")).startsWith("HTTP/1.1 200 ");
+    }
+
+    @Test
+    void aConnectionGetsOneAnswer() throws Exception {
+        assertThat(raw("GET /readyz HTTP/1.1\r\n\r\n".repeat(5))).containsOnlyOnce("200 OK");
+    }
+
+    @Test
+    void aPageThatHangsHoldsUpNoOtherAndOneThatFailsSaysSo() throws Exception {
+        CompletableFuture<Void> began = new CompletableFuture<>();
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        whileBuilding = () -> {
+            began.complete(null);
+            end.join();
+        };
+        FutureTask<String> hanging = new FutureTask<>(() -> raw("GET /api/v1/cluster HTTP/1.0\r\n\r\n"));
+        Thread.startVirtualThread(hanging);
+        began.get();
+        assertThat(send("GET", "/readyz").statusCode()).isEqualTo(200);
+        end.completeExceptionally(new IllegalStateException("a detail"));
+        assertThat(hanging.get()).startsWith("HTTP/1.1 500 ").doesNotContain("a detail");
+    }
+
+    /** Ends its input after the request, as netcat does. */
+    private String raw(String request) throws IOException {
+        try (Socket socket =
+                new Socket(api.address().getAddress(), api.address().getPort())) {
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            socket.shutdownOutput();
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+        }
+    }
+
     @Test
     void headIsAnsweredWithoutABody() throws Exception {
         HttpResponse<String> answer = send("HEAD", "/metrics");
@@ -176,7 +224,7 @@ class HttpApiTest {
     void whoTakesAllConnectionsShutsNobodyOutAlsoWithManyAddresses() throws Exception {
         List<Socket> greedy = new ArrayList<>();
         try {
-            for (int i = 0; i < 2 * HttpServer.MAX_CLIENTS; i++) {
+            for (int i = 0; i < 2 * ClientLimits.MAX_CLIENTS; i++) {
                 Socket socket = new Socket();
                 greedy.add(socket);
                 socket.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0." + (10 + i % 8)), 0));
@@ -187,7 +235,7 @@ class HttpApiTest {
                 }
             }
             await().until(() ->
-                    streams.refusals().getOrDefault(HttpRefusal.TOO_MANY_CONNECTIONS, 0L) == HttpServer.MAX_CLIENTS);
+                    streams.refusals().getOrDefault(HttpRefusal.TOO_MANY_CONNECTIONS, 0L) == ClientLimits.MAX_CLIENTS);
             try (Socket other = new Socket()) {
                 other.connect(api.address());
                 other.getOutputStream().write("GET /readyz HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -242,6 +290,7 @@ class HttpApiTest {
         try (ServerSocket occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             waiting = new HttpApi(
                     new InetSocketAddress(occupied.getInetAddress(), occupied.getLocalPort()),
+                    List.of(),
                     pages,
                     streams,
                     Duration.ofMillis(50),

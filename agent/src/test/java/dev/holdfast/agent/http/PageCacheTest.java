@@ -25,7 +25,7 @@ class PageCacheTest {
         Set<byte[]> bodies = Collections.newSetFromMap(new IdentityHashMap<>());
         long start = System.nanoTime();
         while (made.get() < 3) {
-            bodies.add(page.get().body());
+            bodies.add(page.get().syncUninterruptibly().getNow().body());
         }
         assertThat(System.nanoTime() - start).isGreaterThan(2 * 10 * making);
         assertThat(bodies).hasSize(3);

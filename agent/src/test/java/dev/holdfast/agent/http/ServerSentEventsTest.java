@@ -55,6 +55,7 @@ class ServerSentEventsTest {
     void start() {
         api = new HttpApi(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                List.of(),
                 new NoPages(),
                 streams,
                 Duration.ofMillis(50),
@@ -114,7 +115,7 @@ class ServerSentEventsTest {
     @Test
     void whoeverHoldsAllStreamsKeepsNobodyOff() throws Exception {
         feed.tell("{}");
-        for (int i = 0; i < HttpServer.MAX_CLIENTS; i++) {
+        for (int i = 0; i < ClientLimits.MAX_CLIENTS; i++) {
             ask("127.0.0.2");
         }
         awaitLine(lines(ask()), "data: {}");

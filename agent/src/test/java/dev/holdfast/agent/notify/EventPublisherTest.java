@@ -3,14 +3,13 @@ package dev.holdfast.agent.notify;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.agent.control.RunDir;
 import dev.holdfast.agent.notify.NotifyEvent.State;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
-import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,9 +47,9 @@ class EventPublisherTest {
         fifo = folder.resolve("fifo");
         socket = folder.resolve("events.sock");
         events = new EventPublisher(CAPACITY, Clock.fixed(Instant.parse("2026-01-02T03:04:05Z"), ZoneOffset.UTC));
-        ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
-        server.bind(UnixDomainSocketAddress.of(socket));
-        events.serve(server);
+        try (RunDir runDir = RunDir.take(folder)) {
+            events.serve(runDir);
+        }
     }
 
     @AfterEach
@@ -179,6 +178,16 @@ class EventPublisherTest {
         events.publish(new NotifyEvent("VI_1", State.MASTER, 100));
         for (int i = 0; i < 100; i++) {
             await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5)).until(this::isServed);
+        }
+    }
+
+    @Test
+    void whoEndsItsInputAtOnceStillGetsTheLastStates() throws IOException {
+        events.publish(new NotifyEvent("VI_1", State.MASTER, 100));
+        events.publish(new NotifyEvent("VI_2", State.BACKUP, 100));
+        try (Reader reader = new Reader()) {
+            reader.channel.shutdownOutput();
+            assertThat(reader.lines.lines()).hasSize(2);
         }
     }
 
