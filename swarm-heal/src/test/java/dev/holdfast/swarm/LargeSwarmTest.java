@@ -82,10 +82,14 @@ class LargeSwarmTest {
         rig.newHealer(HealMode.GUARDED)
                 .reconfigure(Rig.config(HealMode.GUARDED, HealConfig.defaults().patience(), List.of()));
         rig.master();
-        rig.runSeconds(60);
+        rig.runSeconds(10);
+        HealStatus during = rig.healer.status();
+        rig.runSeconds(50);
 
         assertThat(rig.forced).as("%s", rig.heard).hasSize(1);
         assertThat(before.services().faults()).isEmpty();
+        assertThat(during.outage().missing()).hasSize(services - 1);
+        assertThat(during.outage().text()).hasSizeLessThan(4_000);
     }
 
     private static String task(int number, int services) {

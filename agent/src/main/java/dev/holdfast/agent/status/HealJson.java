@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.HealOutcome;
 import dev.holdfast.swarm.HealStatus;
+import dev.holdfast.swarm.cluster.Excerpt;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.Outage;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
@@ -21,7 +22,6 @@ import dev.holdfast.swarm.services.ServiceHealth;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 
 /** Healing as JSON: its state and plan, the maintenance of the managers, and the preview and result of {@code heal now}. */
@@ -57,10 +57,6 @@ public final class HealJson {
         node.putObject("lineage")
                 .put("epoch", heal.stateVersion().epoch())
                 .put("index", heal.stateVersion().index());
-        Set<String> running = heal.runningServices();
-        if (running != null) {
-            strings(node.putArray("runningServices"), running.stream().sorted().toList());
-        }
         Outage outage = heal.outage();
         if (outage != null) {
             ObjectNode services = node.putObject("services")
@@ -68,7 +64,7 @@ public final class HealJson {
                     .put("running", outage.running())
                     .put("here", outage.here() == Outage.NOT_KNOWN ? null : Integer.valueOf(outage.here()))
                     .put("text", outage.text());
-            strings(services.putArray("missing"), outage.missing());
+            strings(services.putArray("missing"), Excerpt.of(outage.missing()));
             strings(services.putArray("expectedBack"), outage.expectedBack());
         }
         ServiceHealth health = heal.services();
@@ -79,11 +75,13 @@ public final class HealJson {
                     .put("networkUp", health.networkUp())
                     .put("checkedAt", Objects.toString(health.checkedAt(), null))
                     .put("text", health.text());
-            strings(services.putArray("missing"), health.missing());
-            strings(services.putArray("notChecked"), health.notChecked());
+            strings(services.putArray("missing"), Excerpt.of(health.missing()));
+            strings(services.putArray("notChecked"), Excerpt.of(health.notChecked()));
             strings(
                     services.putArray("faults"),
-                    health.faults().stream().map(fault -> fault.check().text()).toList());
+                    Excerpt.of(health.faults().stream()
+                            .map(fault -> fault.check().text())
+                            .toList()));
             Plan cure = heal.cure();
             if (!(cure instanceof Plan.Nothing)) {
                 services.put("cure", cure.kind() + ": " + cure.explanation());

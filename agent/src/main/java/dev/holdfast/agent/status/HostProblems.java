@@ -7,6 +7,7 @@ import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Excerpt;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
@@ -343,7 +344,7 @@ public final class HostProblems {
                                     ? ProblemKind.SERVICES_UNKNOWN
                                     : ProblemKind.SERVICES_NOT_WHOLE,
                             shared ? "swarm" : status.node(),
-                            (shared ? "" : "seen from " + status.node() + ": ") + String.join("; ", texts),
+                            (shared ? "" : "seen from " + status.node() + ": ") + Excerpt.join("; ", texts),
                             "sudo holdfast test"));
             checkHostPorts(services.portsElsewhere());
         }
@@ -369,7 +370,7 @@ public final class HostProblems {
             add(
                     ProblemKind.PORT_NOT_AT_VIP,
                     status.node(),
-                    String.join("; ", elsewhere) + " (host mode), but " + status.node() + " holds "
+                    Excerpt.join("; ", elsewhere) + " (host mode), but " + status.node() + " holds "
                             + summarize(instances.getFirst().spec().addresses())
                             + ": clients of that address get no answer there",
                     "sudoedit " + status.configuration().file()

@@ -44,11 +44,11 @@ public record Outage(
     public String text() {
         String services = missing.isEmpty()
                 ? running + (running == 1 ? " service ran before, and it runs" : " services ran before, and all run")
-                : "without a running task: " + String.join(", ", missing) + "; other services that run: " + running;
+                : "without a running task: " + Excerpt.join(", ", missing) + "; other services that run: " + running;
         String containers =
                 here == NOT_KNOWN ? "the service containers" : here == 1 ? "1 container" : here + " containers";
         return (known ? services : "not known what ran where")
-                + (unschedulable.isEmpty() ? "" : "; a leader could not start " + String.join(", ", unschedulable))
+                + (unschedulable.isEmpty() ? "" : "; a leader could not start " + Excerpt.join(", ", unschedulable))
                 + "; a force would stop " + containers + " here for half a minute, and may need a restart of Docker";
     }
 }

@@ -59,7 +59,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     private final DockerApi api;
     private final DockerApi execApi;
-    /** Set when the task history does not fit in memory. Then only wanted tasks are read. */
+    /** Set when the task history is too large to read. Then only wanted tasks are read. */
     private volatile boolean historyIsLong;
 
     private final Predicate<String> frozen;

@@ -26,6 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -92,7 +93,11 @@ public final class EngineClient {
         if (Thread.currentThread().isInterrupted()) {
             return new ApiReply.NotAsked<>();
         }
-        FutureTask<ApiReply<T>> answer = new FutureTask<>(() -> exchange(method, path, body, reader));
+        AtomicBoolean begun = new AtomicBoolean();
+        FutureTask<ApiReply<T>> answer = new FutureTask<>(() -> exchange(method, path, body, stream -> {
+            begun.set(true);
+            return reader.read(stream);
+        }));
         // An interrupt closes a TCP socket only in a virtual thread. Those may all be held up by a file system that
         // hangs.
         Thread.Builder thread = isLocal() ? Thread.ofPlatform().daemon() : Thread.ofVirtual();
@@ -100,7 +105,13 @@ public final class EngineClient {
         try {
             return answer.get(timeout.toMillis() + 500, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "no answer within " + timeout.toSeconds() + " s");
+            // The engine begins to answer a GET when it has the whole answer. Then this host is too slow for its size.
+            return begun.get() && method.equals("GET")
+                    ? new ApiReply.Failed<>(
+                            ConnectionFault.TOO_LARGE,
+                            "the answer is too large to read in " + timeout.toSeconds() + " s")
+                    : new ApiReply.Failed<>(
+                            ConnectionFault.NO_ANSWER, "no answer within " + timeout.toSeconds() + " s");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "interrupted");

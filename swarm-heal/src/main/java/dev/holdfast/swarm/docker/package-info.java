@@ -1,5 +1,5 @@
 /**
- * Implements {@link dev.holdfast.swarm.api.SwarmGateway} and the other engine interfaces with docker-java's transport. No other package
+ * Implements {@link dev.holdfast.swarm.api.SwarmGateway} and the other engine interfaces with docker-java's transport and model. No other package
  * imports docker-java.
  */
 @NullMarked

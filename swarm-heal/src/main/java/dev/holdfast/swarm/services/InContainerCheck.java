@@ -3,6 +3,7 @@ package dev.holdfast.swarm.services;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.Excerpt;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
@@ -171,7 +172,7 @@ final class InContainerCheck {
         String limit = " (a check ends after " + MAX_TARGETS + " of them or 8 s)";
         List<CheckResult> checks = new ArrayList<>();
         if (!unresolved.isEmpty()) {
-            checks.add(CheckResult.notChecked("names of " + String.join(", ", unresolved) + from + limit));
+            checks.add(CheckResult.notChecked("names of " + Excerpt.join(", ", unresolved) + from + limit));
         }
         List<String> unconnected = services.stream()
                 .map(SwarmService::name)
@@ -181,11 +182,11 @@ final class InContainerCheck {
                 .toList();
         if (!unconnected.isEmpty()) {
             checks.add(CheckResult.notChecked(
-                    "connections to " + String.join(", ", unconnected) + from + " (it has no nc, or time ran out)"));
+                    "connections to " + Excerpt.join(", ", unconnected) + from + " (it has no nc, or time ran out)"));
         }
         if (!unpinged.isEmpty()) {
             String why = answer.addresses().isEmpty() ? " (it has no working ping, or time ran out)" : limit;
-            checks.add(CheckResult.notChecked("tasks of " + String.join(", ", unpinged) + from + why));
+            checks.add(CheckResult.notChecked("tasks of " + Excerpt.join(", ", unpinged) + from + why));
         }
         return checks;
     }

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.services;
 
 import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.Excerpt;
 import java.time.Instant;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,7 +76,12 @@ public record ServiceHealth(
     public String text() {
         String found = faults.isEmpty()
                 ? services == 0 ? "there are none" : "all run as wanted: " + services
-                : faults.stream().map(fault -> fault.check().text()).distinct().collect(Collectors.joining("; "));
-        return notChecked.isEmpty() ? found : found + "; " + String.join("; ", notChecked);
+                : Excerpt.join(
+                        "; ",
+                        faults.stream()
+                                .map(fault -> fault.check().text())
+                                .distinct()
+                                .toList());
+        return notChecked.isEmpty() ? found : found + "; " + Excerpt.join("; ", notChecked);
     }
 }

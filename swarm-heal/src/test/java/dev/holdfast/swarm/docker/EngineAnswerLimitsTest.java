@@ -96,6 +96,19 @@ class EngineAnswerLimitsTest {
     }
 
     @Test
+    void oneThatTakesTooLongToReadIsNoSilence() {
+        server.createContext("/tasks", exchange -> {
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().write('[');
+            exchange.getResponseBody().flush();
+        });
+        // The first call loads the client's classes.
+        api.containers();
+        api = new DockerApi(api.client(), Duration.ofSeconds(2));
+        assertTooLong();
+    }
+
+    @Test
     void tooManyNodesAreNoLostLeader() {
         serve(200, "[" + "{},".repeat(DockerApi.MAX_ELEMENTS) + "{}]");
         EngineReplies replies = new EngineReplies(Swarms.noLeader(3).info(), DockerSwarmGateway.nodes(api, ""));

@@ -24,6 +24,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** On a worker, which can't ask the leader: the agents beside the managers m1 and m2 do it. A third agent says that it is beside m1, too. */
@@ -35,6 +36,7 @@ class OnceKeeperTest {
     private final List<String> raftMembers = new ArrayList<>(managers);
     private final List<String> left = new ArrayList<>();
     private final List<String> ended = new ArrayList<>();
+    private final List<String> thawed = new ArrayList<>();
     private Map<String, Long> followed = Map.of();
     private Map<String, String> services = Map.of("db", "db");
     private List<String> wanted = List.of("task");
@@ -70,6 +72,24 @@ class OnceKeeperTest {
     private void lookAfter(long millis) {
         now += millis;
         keeper.poll();
+    }
+
+    private List<String> wanted(Set<String> askedAbout) {
+        return services.containsKey("db") || askedAbout.contains("db") ? wanted : List.of();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void aFrozenTaskResumesAlthoughItsServiceHasNoLabel(boolean onManager, boolean onContainer) {
+        isManager = onManager;
+        containerLabel = onContainer;
+        services = Map.of();
+        frozen = true;
+        for (int i = 0; i < 5; i++) {
+            lookAfter(1_000);
+        }
+        assertThat(ended).isEmpty();
+        assertThat(thawed).contains("db");
     }
 
     @Test
@@ -466,7 +486,12 @@ class OnceKeeperTest {
             askedOwnEngine++;
             return isManager && hasLeader
                     ? new TaskAssignments(
-                            nodeId.equals("worker") ? state : "", wanted, List.of(), followed, services, 5_000)
+                            nodeId.equals("worker") ? state : "",
+                            wanted(serviceIds),
+                            List.of(),
+                            followed,
+                            services,
+                            5_000)
                     : null;
         }
 
@@ -537,8 +562,9 @@ class OnceKeeperTest {
             if (agent.equals("liar") && lie != null) {
                 return new PeerReply.Word(lie);
             }
-            return managers.contains(agent)
-                    ? new PeerReply.Word(new TaskAssignments(state, wanted, List.of(), followed, services, 5_000))
+            return managers.contains(agent) && request instanceof PeerRequest.Word word
+                    ? new PeerReply.Word(
+                            new TaskAssignments(state, wanted(word.serviceIds()), List.of(), followed, services, 5_000))
                     : new PeerReply.NoAnswer("");
         }
     }
@@ -561,7 +587,9 @@ class OnceKeeperTest {
         }
 
         @Override
-        public void thaw(String container) {}
+        public void thaw(String container) {
+            thawed.add(container);
+        }
 
         @Override
         public void kill(String container) {
