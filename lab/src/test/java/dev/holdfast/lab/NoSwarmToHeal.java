@@ -212,6 +212,7 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
     private static void leavesAlone(SwarmTrial trial, Dockerd engine, String state, String refusal) {
         List<String> calls = engine.changingCalls();
         long before = trial.cluster().forceCalls();
+        trial.stopTracking(engine);
         trial.agent(engine).awaitSwarmState(state, SwarmTrial.RAFT);
         trial.agent(engine).awaitRefusal(refusal, SwarmTrial.RAFT);
         trial.giveForcesTheirTime();

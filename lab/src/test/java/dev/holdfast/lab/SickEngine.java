@@ -74,6 +74,7 @@ enum SickEngine implements SwarmTrial.Story {
         @Override
         public void tell(SwarmTrial trial) {
             Dockerd leader = trial.manager(1);
+            trial.stopTracking(trial.manager(2));
             trial.proxy(trial.manager(2)).meddle(new Meddler() {
                 @Override
                 public void request(Call call) throws InterruptedException {

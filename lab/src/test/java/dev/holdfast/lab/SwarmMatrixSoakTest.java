@@ -150,7 +150,6 @@ class SwarmMatrixSoakTest {
         run("quorum lost, the preferred host returns, with track.swarm", lab, Setup.of(2), trial -> {
             Dockerd preferred = trial.manager(1);
             AgentProcess agent = trial.agent(preferred);
-            trackSwarm(trial);
             agent.process().kill();
             preferred.kill();
             QuorumLoss.awaitHealed(trial, trial.manager(2), Instant.now());
@@ -174,7 +173,6 @@ class SwarmMatrixSoakTest {
         run("quorum lost, the preferred host's cable returns, with track.swarm", lab, Setup.of(2), trial -> {
             Dockerd preferred = trial.manager(1);
             Host host = preferred.host();
-            trackSwarm(trial);
             host.link().unplug();
             QuorumLoss.awaitHealed(trial, trial.manager(2), Instant.now());
             trial.agent(preferred).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
@@ -288,12 +286,11 @@ class SwarmMatrixSoakTest {
                 });
     }
 
-    /** Three time-outs would take 84 s. The agents have no channel, and a hanging engine names no manager to ask. */
+    /** Three time-outs would take 84 s. */
     @Test
     void theAddressLeavesAnEngineThatHangsAfterOneTimeOut(Lab lab) throws Exception {
         run("the MASTER's engine hangs, with track.swarm", lab, Setup.of(3), trial -> {
             Dockerd master = trial.manager(1);
-            trackSwarm(trial);
             Await.until(
                     "the tracker to be up",
                     SwarmTrial.SOON,
@@ -304,13 +301,6 @@ class SwarmMatrixSoakTest {
             trial.assertWholeAgain(Instant.now());
             trial.assertForces(0);
         });
-    }
-
-    private static void trackSwarm(SwarmTrial trial) {
-        for (Dockerd engine : trial.managers()) {
-            trial.agent(engine)
-                    .reload(engine.host().read("holdfast.conf") + "holdfast.vrrp.instances.VI_1.track.swarm = on\n");
-        }
     }
 
     /** One task with a port in host mode has moved away from the MASTER. */
@@ -367,7 +357,6 @@ class SwarmMatrixSoakTest {
         });
     }
 
-    /** Without the channel. */
     @Test
     void aHostThatShutsDownIsExpectedBack(Lab lab) throws Exception {
         run("quorum lost by a shutdown, with patience", lab, Setup.of(2), trial -> {
@@ -434,7 +423,7 @@ class SwarmMatrixSoakTest {
         SwarmTrial.run(sick.text, lab, Setup.of(3).withPromises(), sick);
     }
 
-    /** Without the channel, the agent can only print the commands. */
+    /** With rejoin off, the agent can only print the commands. */
     @Test
     void thePrintedStepsRepairADamagedCopy(Lab lab) throws Exception {
         SwarmTrial.run(
@@ -443,6 +432,7 @@ class SwarmMatrixSoakTest {
                 Setup.of(3),
                 trial -> {
                     Dockerd engine = trial.manager(3);
+                    trial.configure(engine, "heal.rejoin = off");
                     SickManager.DAMAGED.sicken(trial, engine);
                     engine.restart(trial.lab());
                     trial.agent(engine).awaitSwarmState("BROKEN", SwarmTrial.RAFT);

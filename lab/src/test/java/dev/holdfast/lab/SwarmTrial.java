@@ -276,6 +276,11 @@ final class SwarmTrial {
         agent(engine).reload(config(engine, swarm));
     }
 
+    /** Lets a host with a sick engine be MASTER, to see what it does then. Holds until the next {@link #configure}. */
+    void stopTracking(Dockerd engine) {
+        agent(engine).reload(engine.host().read("holdfast.conf") + "holdfast.vrrp.instances.VI_1.track.swarm = off\n");
+    }
+
     /** Who stands between this engine and its agent, if the setup says that somebody does. */
     EngineProxy proxy(Dockerd engine) {
         EngineProxy proxy = proxies.get(engine);
