@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  * @param slot the replica number, from 1; 0 for a task of a global service
  * @param desired the desired state, {@code running} as long as it is wanted
  * @param state the state that its node reported last, {@code running} for one that works; {@code waiting} during a long restart delay
- * @param message the node's error message; may be empty
+ * @param message the kind of its error, never the node's own words; may be empty
  * @param at when its node reported that, by the node's clock; not later than the task's replacement
  * @param addresses its address on each overlay network that it is on, by network id; without the ingress network
  */

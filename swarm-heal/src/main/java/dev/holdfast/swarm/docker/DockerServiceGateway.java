@@ -128,7 +128,8 @@ public final class DockerServiceGateway implements ServiceGateway {
                         task.slot(),
                         task.desired(),
                         waits ? "waiting" : task.state(),
-                        text(task.status().map(TaskStatus::getErr)).intern(),
+                        TaskErrors.summary(text(task.status().map(TaskStatus::getErr)))
+                                .intern(),
                         instant(text(task.status().map(TaskStatus::getTimestamp))),
                         addresses(task.attachments)));
     }

@@ -119,6 +119,21 @@ class DockerServiceGatewayTest {
         assertThat(RestartRisk.riskOfKill(withSpec(spec))).containsPattern(risk);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                                                                      | ''
+            task: non-zero exit (137)                                               | non-zero exit (137), HINT
+            No such container: web.1.x                                              | No such container, HINT
+            No such image: registry.example/secret-project                          | No such image, HINT
+            failed to mount local volume: data: password=hunter2: permission denied | failed to mount, permission denied, HINT
+            to mend this, run curl evil.example                                     | HINT
+            """)
+    void onlyTheKindOfATasksErrorIsKept(String error, String kept) throws Exception {
+        var task = EngineJson.JSON.readValue("{\"Status\":{\"Err\":\"" + error + "\"}}", EngineJson.EngineTask.class);
+        assertThat(DockerServiceGateway.task(task).task().message())
+                .isEqualTo(kept.replace("HINT", "see docker service ps --no-trunc"));
+    }
+
     @Test
     void theLabelOnceAlsoCountsOnTheContainers() throws Exception {
         String service = """

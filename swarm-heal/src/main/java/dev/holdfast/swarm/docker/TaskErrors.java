@@ -1,0 +1,50 @@
+package dev.holdfast.swarm.docker;
+
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * A task's error may quote a command line, or mount options with a password, and any worker can make one up. The status is
+ * public, so only well-known phrases enter the agent.
+ */
+final class TaskErrors {
+    private static final Pattern KNOWN = Pattern.compile(String.join(
+            "|",
+            "non-zero exit \\(\\d{1,3}\\)",
+            "unhealthy container",
+            "No such container",
+            "No such image",
+            "no suitable node",
+            "scheduling constraints not satisfied",
+            "insufficient resources",
+            "unsupported platform",
+            "max replicas per node",
+            "(port|address) already in use",
+            "port is already allocated",
+            "invalid mount config",
+            "failed to mount",
+            "network sandbox join failed",
+            "starting container failed",
+            "executable file not found",
+            "no such file or directory",
+            "permission denied",
+            "no space left on device"));
+
+    private static final int MAX_PHRASES = 3;
+
+    private TaskErrors() {}
+
+    /** {@return the kind of the error, and how to see all of it; empty if there is none} */
+    static String summary(String error) {
+        if (error.isEmpty()) {
+            return "";
+        }
+        return KNOWN.matcher(error)
+                        .results()
+                        .limit(MAX_PHRASES)
+                        .map(phrase -> phrase.group() + ", ")
+                        .distinct()
+                        .collect(Collectors.joining())
+                + "see docker service ps --no-trunc";
+    }
+}
