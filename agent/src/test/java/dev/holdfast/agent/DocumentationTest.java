@@ -78,7 +78,6 @@ class DocumentationTest {
             swarm.heal | swarm.heal
             swarm.heal.backoff | swarm.heal.backoff
             swarm.managers | swarm.managers
-            swarm.services | swarm.services
             vrrp.scripts.NAME         | vrrp.scripts.x
             vrrp.checks.NAME          | vrrp.checks.x.http = "http://localhost/", holdfast.vrrp.checks.x
             vrrp.files.NAME           | vrrp.files.x

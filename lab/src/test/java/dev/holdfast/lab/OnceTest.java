@@ -108,7 +108,7 @@ class OnceTest {
                     (onLeader ? "node.id==" : "node.id!=") + leaderId,
                     "--env",
                     "TASK={{.Task.ID}}",
-                    "--mount",
+                    "--label", "holdfast.data=movable", "--mount",
                     "type=bind,source=" + shared + ",target=/shared",
                     Dockerd.IMAGE,
                     "/bin/busybox",

@@ -130,7 +130,8 @@ public final class Rig implements HealListener {
     Rig(Path stateDir, FakeClock clock, HealMode mode) {
         this.clock = clock;
         this.store = StateFolder.in(stateDir);
-        this.healer = newHealer(mode);
+        FakeServices.seenBefore(store, "m1");
+this.healer = newHealer(mode);
     }
 
     static SwarmConfig config(HealMode mode) {

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm;
 
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.api.ApiReply;
@@ -26,6 +28,7 @@ class ServicesCuredTest {
 
     private final List<String> done = new ArrayList<>();
     private int entered;
+private boolean localData;
     private Rig rig;
 
     @BeforeEach
@@ -35,7 +38,7 @@ class ServicesCuredTest {
             @Override
             public ApiReply<List<SwarmService>> services() {
                 return new ApiReply.Ok<>(List.of(
-                        new SwarmService("web", "web", 1, Map.of(), List.of(), done.size(), false, false, false)));
+                        new SwarmService("web", "web", 1, Map.of(), List.of(), done.size(), false, localData, false)));
             }
 
             @Override
@@ -143,4 +146,21 @@ class ServicesCuredTest {
         assertThat(rig.commands).isEmpty();
         assertThat(rig.healer.status().cure().kind()).isEqualTo("would-restart-engine");
     }
+
+@ParameterizedTest
+@EnumSource(names = {"GUARDED", "EAGER"})
+void onlyAnOperatorForcesWhileAServiceCouldLoseItsData(HealMode mode) {
+localData = true;
+rig.runSeconds(30);
+rig.engine = () -> Swarms.noLeader(3);
+rig.newHealer(mode);
+rig.master();
+rig.runSeconds(2_000);
+assertThat(rig.forced).isEmpty();
+assertThat(rig.healer.status().plan().reason()).isEqualTo(Reason.DATA_AT_RISK);
+var order = rig.healer.order();
+rig.runSeconds(1);
+assertThat(order.join().plan().detail()).contains("overruled: data-at-risk");
+assertThat(rig.forced).hasSize(1);
+}
 }

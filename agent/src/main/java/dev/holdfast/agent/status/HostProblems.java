@@ -1,5 +1,6 @@
 package dev.holdfast.agent.status;
 
+import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.config.report.ConfigWarning;
@@ -81,7 +82,8 @@ public final class HostProblems {
             ProblemKind.SWARM_NODE_SICK,
             ProblemKind.SERVICES_NOT_WHOLE,
             ProblemKind.SERVICES_UNKNOWN,
-            ProblemKind.PORT_NOT_AT_VIP,
+            ProblemKind.DATA_NOT_PINNED,
+ProblemKind.PORT_NOT_AT_VIP,
             ProblemKind.TASK_FROZEN,
             ProblemKind.TASK_NOT_GUARDED,
             ProblemKind.NO_MANAGER_MAY_FAIL);
@@ -347,6 +349,7 @@ public final class HostProblems {
                             (shared ? "" : "seen from " + status.node() + ": ") + Excerpt.join("; ", texts),
                             "sudo holdfast test"));
             checkHostPorts(services.portsElsewhere());
+checkData(services.dataRisks(), swarm);
         }
         checkManagers(swarm);
         if (!status.peers().on() && swarm.managers().size() > 1) {
@@ -354,7 +357,15 @@ public final class HostProblems {
         }
     }
 
-    private boolean tracksSwarm() {
+    /** Told in advance, because only a leader accepts the constraint. */
+private void checkData(List<DataRisk> risks, HealStatus swarm) {
+if (!risks.isEmpty() && swarm.managers().size() > 1) {
+add(ProblemKind.DATA_NOT_PINNED, "swarm", DataRisk.names(risks) + " could start on a host without its data, so a lost quorum may wait for holdfast heal now."
++ " If every host has that data, give the service the label holdfast.data=movable", String.join("\n", DataRisk.remedies(risks)));
+}
+}
+
+private boolean tracksSwarm() {
         return status.instances().stream()
                 .flatMap(instance -> instance.trackers().stream())
                 .anyMatch(effect -> effect.tracker().kind() == TrackerKind.SWARM);

@@ -194,7 +194,8 @@ record SimulatedOutage(
 
     private Outage services(JsonNode status) {
         if (placements == null) {
-            return Outage.unknown(0, Outage.NOT_KNOWN);
+            // The manager that decides knows its services. A note says that this host does not.
+return new Outage(0, true, List.of(), 0, Outage.NOT_KNOWN, List.of(), List.of(), List.of());
         }
         String id = nodeId(status);
         List<TaskMap.Placement> places = new ArrayList<>();
@@ -203,7 +204,7 @@ record SimulatedOutage(
         for (Placements.Service service : placements.services()) {
             SwarmService spec = service.spec();
             places.add(new TaskMap.Placement(
-                    spec.id(), spec.name(), Set.copyOf(service.nodeIds()), Set.of(), spec.oneShot()));
+                    spec.id(), spec.name(), Set.copyOf(service.nodeIds()), Set.of(), spec.oneShot(), spec.mayLeaveData()));
             // Without a leader, a task that must not run twice is frozen on every host.
             for (String node : spec.once() ? List.<String>of() : service.nodeIds()) {
                 if (node.equals(id)) {
@@ -223,7 +224,7 @@ record SimulatedOutage(
                         Map.of(),
                         Map.of(),
                         placements.eligibleNodes(),
-                        alive.contains(id) ? Set.of() : Set.of(id))
+                        alive.contains(id) ? Set.of() : Set.of(id), placements.nodes().stream().collect(Collectors.toMap(Placements.Node::id, Placements.Node::hostname)))
                 .outage(0, elsewhere, alive, here, List.of());
     }
 

@@ -148,7 +148,7 @@ public final class WhatIf {
         if (placements == null) {
             if (!managers.isEmpty()) {
                 notes.add(
-                        "This host can't list the services, and healing is faster when one stops. Run this on a manager.");
+                        "This host can't list the services, and healing depends on them and their data. Run this on a manager.");
             }
         } else if (!SwarmForecast.of(managers, loss).keepsQuorum()
                 || managers.stream().anyMatch(one -> one.leader() && !SwarmForecast.isReached(one, loss))) {

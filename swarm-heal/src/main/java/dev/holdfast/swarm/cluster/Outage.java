@@ -12,6 +12,7 @@ import java.util.List;
  * @param here how many service containers run on this host, or {@link #NOT_KNOWN}: a force stops them for half a minute
  * @param expectedBack silent managers that are temporarily away, with the reason
  * @param unschedulable the missing services that no leader would start: no live node accepts them, or their restart policy is none
+ * @param dataRisks the services that could start without their data after a force
  */
 public record Outage(
         long sinceNanos,
@@ -20,7 +21,7 @@ public record Outage(
         int running,
         int here,
         List<String> expectedBack,
-        List<String> unschedulable) {
+        List<String> unschedulable, List<DataRisk> dataRisks) {
 
     /** The engine did not say. */
     public static final int NOT_KNOWN = -1;
@@ -32,7 +33,7 @@ public record Outage(
 
     /** {@return an outage for which the earlier task placement is unknown} */
     public static Outage unknown(long sinceNanos, int here) {
-        return new Outage(sinceNanos, false, List.of(), 0, here, List.of(), List.of());
+        return new Outage(sinceNanos, false, List.of(), 0, here, List.of(), List.of(),List.of());
     }
 
     /** {@return whether a leader could start a service that has stopped} */

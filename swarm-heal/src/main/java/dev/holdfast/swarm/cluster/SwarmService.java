@@ -60,4 +60,7 @@ public record SwarmService(
     public boolean wantsTasks() {
         return replicas != 0 && replicas != JOB;
     }
+
+/** {@return whether Swarm may replace a task on a host without its data, unless a constraint prevents that} */
+public boolean mayLeaveData() { return localData && replicas > 0 && !oneShot; }
 }

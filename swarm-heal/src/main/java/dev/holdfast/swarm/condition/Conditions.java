@@ -44,7 +44,8 @@ public final class Conditions {
             new OnlyOneMasterHeals(),
             new WitnessesAnswer(),
             new AddressToAdvertise(),
-            new WorthTheOutage());
+            new DataStaysWithServices(),
+new WorthTheOutage());
 
     private Conditions() {}
 

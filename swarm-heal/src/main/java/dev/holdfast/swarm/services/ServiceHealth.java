@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.services;
 
+import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.Excerpt;
 import java.time.Instant;
@@ -13,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * @param faults the failed checks
  * @param notChecked what the last round of checks had to leave out, and why
  * @param portsElsewhere the ports in host mode whose service could run here, but runs only on other nodes
+ * @param dataRisks the services that are not tied to the host with their data
  * @param checkedAt when that round ended; null before the first one
  */
 public record ServiceHealth(
         int services,
         List<Fault> faults,
         List<String> notChecked,
-        List<String> portsElsewhere,
-        @Nullable Instant checkedAt) {
+        List<String> portsElsewhere, List<DataRisk> dataRisks, @Nullable Instant checkedAt) {
 
     static final String NOT_LISTED = "the engine does not list the services or their tasks, so nothing is checked";
 
@@ -38,7 +39,7 @@ public record ServiceHealth(
     }
 
     public ServiceHealth(int services, List<Fault> faults) {
-        this(services, faults, List.of(), List.of(), null);
+        this(services, faults, List.of(), List.of(), List.of(), null);
     }
 
     /** {@return whether anything was checked} */

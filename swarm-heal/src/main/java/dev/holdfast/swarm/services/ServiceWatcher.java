@@ -210,6 +210,7 @@ public final class ServiceWatcher {
                         .toList(),
                 notChecked,
                 PortCheck.elsewhere(seen, list, eligible),
+map == null ? List.of() : map.dataRisks(list.readyNodes()),
                 checkedAt);
     }
 
@@ -449,7 +450,7 @@ public final class ServiceWatcher {
                 .map(SwarmNode::id)
                 .collect(Collectors.toSet());
         TaskMap current = TaskMap.of(
-                seen.nodeId(), services, tasks, addresses, drained, eligibleNodes(seen, services), unavailable);
+                seen.nodeId(), services, tasks, addresses, drained, eligibleNodes(seen, services), unavailable, seen.nodes().stream().collect(Collectors.toMap(SwarmNode::id, SwarmNode::hostname)));
         Set<String> settled = new HashSet<>(seen.readyNodes());
         lostSinceNanos.keySet().removeIf(id -> settled.contains(id) || !addresses.containsKey(id));
         for (String id : addresses.keySet()) {

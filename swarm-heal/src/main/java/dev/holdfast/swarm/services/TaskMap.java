@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.services;
 
+import java.util.Comparator;
+import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.swarm.cluster.Outage;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
@@ -28,6 +30,7 @@ import java.util.stream.Stream;
  *     is about to be worked on
  * @param eligible {@link Placements#eligibleNodes}
  * @param unavailable nodes that take no new tasks, because they are drained or paused; by id
+ * @param hostnames of all nodes, by id
  */
 public record TaskMap(
         String nodeId,
@@ -35,7 +38,7 @@ public record TaskMap(
         Map<String, String> addresses,
         Map<String, Long> drained,
         Map<String, Set<String>> eligible,
-        Set<String> unavailable) {
+        Set<String> unavailable, Map<String, String> hostnames) {
 
     private static final Duration RECENT_FAILURE = Duration.ofMinutes(10);
     private static final Set<String> STARTING = Set.of("assigned", "accepted", "preparing", "ready", "starting");
@@ -45,8 +48,9 @@ public record TaskMap(
      *
      * @param starting the nodes on which a task was about to run
      * @param oneShot {@link SwarmService#oneShot}
+     * @param mayLeaveData {@link SwarmService#mayLeaveData}
      */
-    public record Placement(String serviceId, String name, Set<String> nodes, Set<String> starting, boolean oneShot) {
+    public record Placement(String serviceId, String name, Set<String> nodes, Set<String> starting, boolean oneShot, boolean mayLeaveData) {
 
         public Placement {
             nodes = Set.copyOf(nodes);
@@ -71,7 +75,7 @@ public record TaskMap(
             Map<String, String> addresses,
             Map<String, Long> drained,
             Map<String, Set<String>> eligible,
-            Set<String> unavailable) {
+            Set<String> unavailable, Map<String, String> hostnames) {
         Map<String, Set<String>> nodes = new HashMap<>();
         tasks.stream()
                 .filter(SwarmTask::isRunning)
@@ -85,9 +89,9 @@ public record TaskMap(
                         service.name(),
                         nodes.getOrDefault(service.id(), Set.of()),
                         startingNodes(tasksOf.apply(service)),
-                        service.oneShot()))
+                        service.oneShot(), service.mayLeaveData()))
                 .toList();
-        return new TaskMap(nodeId, placements, addresses, drained, eligible, unavailable);
+        return new TaskMap(nodeId, placements, addresses, drained, eligible, unavailable, hostnames);
     }
 
     /** A service that has just failed may never get further, so its start is no reason to force. */
@@ -125,14 +129,14 @@ public record TaskMap(
                                             service.name(),
                                             old,
                                             service.starting(),
-                                            service.oneShot())
+                                            service.oneShot(), service.mayLeaveData())
                                     : service;
                         })
                         .toList(),
                 addresses,
                 drained,
                 eligible,
-                unavailable);
+                unavailable, hostnames);
     }
 
     /**
@@ -166,8 +170,34 @@ public record TaskMap(
                 }
             }
         }
-        return new Outage(sinceNanos, true, missing, running, here.size(), expectedBack, unschedulable);
-    }
+        return new Outage(sinceNanos, true, missing, running, here.size(), expectedBack, unschedulable, dataRisks(alive));
+}
+
+/**
+ * {@return the services with local data that another living node could take} That holds wherever they ran. A force stops this host's tasks,
+ * other managers must join again, and a worker counts as lost unless it finds the new leader within 30 s.
+ *
+ * @param alive the other nodes that answer, by id
+ */
+List<DataRisk> dataRisks(Set<String> alive) {
+return services.stream()
+.filter(Placement::mayLeaveData)
+.filter(service -> Stream.concat(Stream.of(nodeId), alive.stream()).anyMatch(node -> mayRun(service, node) && !hasAllData(service, node)))
+.map(service -> new DataRisk(service.name(), service.nodes().stream().map(this::constraint).sorted().toList()))
+.sorted(Comparator.comparing(DataRisk::service))
+.toList();
+}
+
+/** A service without a running task may have its data on any node that it fits. */
+private boolean hasAllData(Placement service, String node) {
+return Set.of(node).equals(service.nodes().isEmpty() ? eligible.get(service.serviceId()) : service.nodes());
+}
+
+/** A name outlasts a rejoin, but it may not be unique. And a node chooses it, so it may not be fit for a shell. */
+private String constraint(String node) {
+String name = hostnames.getOrDefault(node, "");
+return name.matches("[\\w.-]{1,253}") && Collections.frequency(hostnames.values(), name) == 1 ? "node.hostname==" + name : "node.id==" + node;
+}
 
     /** A node that lives starts its task without a leader. */
     private boolean wasStartingOnLostNodes(Placement service, Set<String> alive) {

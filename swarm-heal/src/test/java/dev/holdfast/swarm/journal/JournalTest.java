@@ -129,9 +129,9 @@ class JournalTest {
                 []
                 42
                 {"event":"attempt"}
-                {"event":"attempt","id":"x","at":"yesterday"}
-                {"event":"result","id":"x","at":"2026-03-01T00:00:00Z","result":"perhaps"}
-                {"event":"attempt","id":"ancient","at":"-999999999-01-01T00:00:00Z"}
+                {"event":"attempt","action":"force","id":"x","at":"yesterday"}
+                {"event":"result","action":"force","id":"x","at":"2026-03-01T00:00:00Z","result":"perhaps"}
+                {"event":"attempt","action":"force","id":"ancient","at":"-999999999-01-01T00:00:00Z"}
                 \u0000\u0000\u0000
                 """);
         assertThat(forces()).hasSize(1);

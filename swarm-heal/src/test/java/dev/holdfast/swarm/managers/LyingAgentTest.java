@@ -231,14 +231,12 @@ class LyingAgentTest {
         assertThat(engine.calls).startsWith("leave");
     }
 
-    /** An agent of an older version did not remember the CA. */
     @Test
     void whereTheCaIsNotKnownNobodyLeaves() throws Exception {
         hear("liar", "nliar", 9);
         provenCa = Looks.TRUST_ROOT;
         handedOut = Looks.tokens(Looks.TRUST_ROOT);
-        Files.writeString(directory.resolve(OwnNode.FILE), """
-                {"everInSwarm":true,"clusterId":"c1","nodeId":"n1","address":"10.0.0.1","port":2377,"manager":true,"epoch":0}""");
+        StateFolder.in(directory).save(OwnNode.FILE, new OwnNode("c1", "n1", "10.0.0.1", 2377, true, 0, null, null));
         Keepers keepers = keepers();
         for (int round = 0; round < 100; round++) {
             round(keepers, Looks.poll(SwarmState.WORKER, clock.nanos()));
@@ -254,8 +252,7 @@ class LyingAgentTest {
         provenCa = Looks.TRUST_ROOT;
         handedOut = Looks.tokens(Looks.TRUST_ROOT);
         engine.liveRestore = true;
-        Files.writeString(directory.resolve(OwnNode.FILE), """
-                {"everInSwarm":true,"clusterId":"c1","nodeId":"n1","address":"10.0.0.1","port":2377,"manager":true,"epoch":0}""");
+        StateFolder.in(directory).save(OwnNode.FILE, new OwnNode("c1", "n1", "10.0.0.1", 2377, true, 0, null, null));
         Keepers keepers = keepers();
         for (int round = 0; round < 100; round++) {
             round(keepers, Looks.poll(SwarmState.WORKER, clock.nanos()));

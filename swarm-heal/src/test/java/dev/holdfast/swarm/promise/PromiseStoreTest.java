@@ -74,11 +74,7 @@ class PromiseStoreTest {
         byte[] whole = encode(full());
         for (int i = 0; i < whole.length; i++) {
             Files.write(directory.resolve(PromiseStore.FILE), Arrays.copyOf(whole, i));
-            if (i == whole.length - "\n\n".length() - StateFolder.checksum("").length()) {
-                assertThat(read()).as("only the checksum is missing").isEqualTo(full());
-            } else {
-                assertThatIOException().as("cut at %d", i).isThrownBy(this::read);
-            }
+            assertThatIOException().as("cut at %d", i).isThrownBy(this::read);
             byte[] changed = whole.clone();
             changed[i] ^= 1;
             Files.write(directory.resolve(PromiseStore.FILE), changed);

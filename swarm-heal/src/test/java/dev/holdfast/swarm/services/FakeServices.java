@@ -1,5 +1,8 @@
 package dev.holdfast.swarm.services;
 
+import java.util.Set;
+import java.util.Map;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
@@ -9,7 +12,7 @@ import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import java.util.List;
 
-/** An engine that tells nothing; tests override what they need. */
+/** An engine without services; tests override what they need. */
 public class FakeServices implements ServiceGateway {
 
     @Override
@@ -19,17 +22,17 @@ public class FakeServices implements ServiceGateway {
 
     @Override
     public ApiReply<List<SwarmService>> services() {
-        return new ApiReply.NotAsked<>();
+        return new ApiReply.Ok<>(List.of());
     }
 
     @Override
     public ApiReply<List<SwarmTask>> tasks() {
-        return new ApiReply.NotAsked<>();
+        return new ApiReply.Ok<>(List.of());
     }
 
     @Override
     public ApiReply<List<TaskContainer>> containers() {
-        return new ApiReply.NotAsked<>();
+        return new ApiReply.Ok<>(List.of());
     }
 
     @Override
@@ -51,4 +54,9 @@ public class FakeServices implements ServiceGateway {
     public List<CheckResult> checkStandalone() {
         return List.of();
     }
+
+/** Saves what an agent on that node knows once it has seen such an engine with a leader. */
+public static void seenBefore(StateFolder folder, String nodeId) {
+folder.trySave(ServiceWatcher.FILE, new TaskMap(nodeId, List.of(), Map.of(), Map.of(), Map.of(), Set.of(), Map.of()));
+}
 }

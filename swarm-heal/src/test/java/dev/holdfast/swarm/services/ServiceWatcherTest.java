@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.services;
 
+import dev.holdfast.swarm.cluster.DataRisk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
@@ -145,7 +146,7 @@ class ServiceWatcherTest {
         answering.retainAll(Set.of("10.0.0.1"));
         // Also after a restart of the agent.
         Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD);
-        assertThat(outage).isEqualTo(new Outage(5, true, List.of("db"), 1, 1, List.of(), List.of()));
+        assertThat(outage).isEqualTo(new Outage(5, true, List.of("db"), 1, 1, List.of(), List.of(),List.of()));
         assertThat(outage.text()).contains("without a running task: db", "stop 1 container here");
     }
 
@@ -609,4 +610,35 @@ class ServiceWatcherTest {
                         .drained())
                 .containsKey("n2");
     }
+
+@ParameterizedTest
+@CsvSource(textBlock = """
+            # db ran on, replicas, constraint, who answers, drained, advice
+            n3,    1,  node.id!=none, nobody,   '', --constraint-add node.hostname==n3 db
+            n3,    1,  node.id==n3,   10.0.0.2, '', ^$
+            n3,    1,  node.id!=n1,   nobody,   '', ^$
+            n3,    1,  node.id!=n1,   10.0.0.2, '', node.hostname==n3
+            n3,    1,  node.id!=none, 10.0.0.3, '', node.hostname==n3
+            n3,    1,  node.id!=none, nobody,   n1, ^$
+            n1,    1,  node.id!=none, nobody,   '', ^$
+            n1,    1,  node.id!=none, 10.0.0.2, '', node.hostname==n1
+            n1,    1,  node.id!=none, 10.0.0.2, n2, ^$
+            n1,    1,  node.id==n1,   10.0.0.2, '', ^$
+            n1 n3, 2,  node.id!=none, nobody,   '', make db global
+            n1 n3, -1, node.id!=none, 10.0.0.2, '', ^$
+            '',    0,  node.id!=none, nobody,   '', ^$
+            '',    1,  node.id!=none, nobody,   '', node.hostname==HOST
+            '',    1,  node.id==n1,   nobody,   '', ^$
+            """)
+void aServiceWithLocalDataIsAtRiskIfAnotherLivingNodeCouldTakeIt(String ranOn, int replicas, String constraint, String answers, String drained, String advice) {
+constraintOfDb = constraint;
+services.set(1, new SwarmService("db", "db", replicas, Map.of(), List.of(), 1, false, true, false));
+tasks.removeLast();
+Stream.of("n1", "n3").filter(ranOn::contains).forEach(node -> tasks.add(task("db", node)));
+watcher().polled(poll(SwarmState.HAS_LEADER, drained));
+answering.retainAll(Set.of(answers));
+// Also after a restart of the agent.
+Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD);
+assertThat(String.join("", DataRisk.remedies(outage.dataRisks()))).containsPattern(advice);
+}
 }
