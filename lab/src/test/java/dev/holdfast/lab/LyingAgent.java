@@ -107,7 +107,6 @@ final class LyingAgent {
                 cluster,
                 "nobody",
                 new StateVersion(HUGE, Long.MAX_VALUE),
-                true,
                 false,
                 null);
     }

@@ -119,7 +119,6 @@ class PinnedAgentKeysTest {
         assertThat(file).content().startsWith("M");
     }
 
-    /** As those of older versions do. */
     @Test
     void anAgentThatDoesNotKeepItsKeyComesBackWithAnother() {
         Rig.Agent a = agent("a", 0, "a");

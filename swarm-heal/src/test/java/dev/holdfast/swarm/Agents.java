@@ -80,7 +80,7 @@ final class Agents {
         SwarmHealer.Poll poll = rig.healer.latest();
         if (poll == null) {
             return new AgentReport(
-                    name(rig), false, null, 0, "", "", "", "", rig.healer.stateVersion(), false, false, null);
+                    name(rig), false, null, 0, "", "", "", "", rig.healer.stateVersion(), false, null);
         }
         SwarmSnapshot seen = poll.snapshot();
         return new AgentReport(
@@ -93,7 +93,6 @@ final class Agents {
                 rig.healer.status().clusterId(),
                 seen.leader().map(Manager::id).orElse(""),
                 rig.healer.stateVersion(),
-                true,
                 rig.healer.status().mode() == HealMode.OBSERVE,
                 null);
     }

@@ -280,7 +280,6 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                 healer.status().clusterId(),
                 seen == null ? "" : seen.leader().map(Manager::id).orElse(""),
                 healer.stateVersion(),
-                true,
                 false,
                 healer.status().runningServices());
     }

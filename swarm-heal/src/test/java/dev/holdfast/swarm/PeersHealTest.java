@@ -313,7 +313,6 @@ class PeersHealTest {
                 "cluster1",
                 state == SwarmState.HAS_LEADER ? "m2" : "",
                 new StateVersion(epoch, 50),
-                true,
                 false,
                 null);
     }

@@ -79,7 +79,6 @@ public final class Rig implements HealListener {
             "",
             "",
             StateVersion.NONE,
-            true,
             false,
             null);
 

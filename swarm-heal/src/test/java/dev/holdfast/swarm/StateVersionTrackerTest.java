@@ -34,7 +34,6 @@ class StateVersionTrackerTest {
                         Swarms.CLUSTER.id(),
                         "m2",
                         new StateVersion(epoch, 0),
-                        true,
                         false,
                         null),
                 0);

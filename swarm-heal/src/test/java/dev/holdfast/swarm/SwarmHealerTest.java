@@ -512,7 +512,7 @@ class SwarmHealerTest {
         rig.engine = () -> Swarms.noLeader(5);
         rig.answering.add(Swarms.endpoint(2));
         AgentReport leader = new AgentReport(
-                "b", false, SwarmState.HAS_LEADER, 0, "m2", "", "cluster1", "m3", StateVersion.NONE, true, false, null);
+                "b", false, SwarmState.HAS_LEADER, 0, "m2", "", "cluster1", "m3", StateVersion.NONE, false, null);
         rig.told = _ -> leader;
         rig.master();
         rig.runSeconds(600);
@@ -520,7 +520,7 @@ class SwarmHealerTest {
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("peer-sees-leader");
         // Two of five are left, so a force would be right, were it known what the other one's agent does.
         rig.told = _ -> new AgentReport(
-                "b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", StateVersion.NONE, true, false, null);
+                "b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", StateVersion.NONE, false, null);
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("agent-not-asked");
@@ -544,7 +544,7 @@ class SwarmHealerTest {
         rig.engine = () -> Swarms.noLeader(3);
         rig.agentOnly.add("m2");
         rig.told = _ -> new AgentReport(
-                "b", false, SwarmState.HAS_LEADER, 0, "m2", "", "cluster1", "m2", StateVersion.NONE, true, false, null);
+                "b", false, SwarmState.HAS_LEADER, 0, "m2", "", "cluster1", "m2", StateVersion.NONE, false, null);
         if (master) {
             rig.master();
         }
@@ -585,7 +585,6 @@ class SwarmHealerTest {
                     "cluster1",
                     "",
                     other.healer.stateVersion(),
-                    true,
                     false,
                     null);
             rig.master();
@@ -713,7 +712,6 @@ class SwarmHealerTest {
                     "x",
                     "x",
                     StateVersion.NONE,
-                    true,
                     false,
                     null);
         };

@@ -32,7 +32,7 @@ public final class OwnReport {
             StateVersion stateVersion,
             long nowNanos) {
         if (poll.isEmpty()) {
-            return new AgentReport(node, master, null, 0, "", "", "", "", stateVersion, false, false, null);
+            return new AgentReport(node, master, null, 0, "", "", "", "", stateVersion, false, null);
         }
         SwarmSnapshot snapshot = poll.get().snapshot();
         long stateAgeNanos = snapshot.observedNanos() - poll.get().stateSinceNanos();
@@ -49,7 +49,6 @@ public final class OwnReport {
                 status.map(HealStatus::clusterId).orElse(""),
                 fresh ? snapshot.leader().map(Manager::id).orElse("") : "",
                 stateVersion,
-                poll.get().everInSwarm(),
                 status.map(HealStatus::mode).orElse(HealMode.OBSERVE) == HealMode.OBSERVE,
                 fresh ? status.map(HealStatus::runningServices).orElse(null) : null);
     }

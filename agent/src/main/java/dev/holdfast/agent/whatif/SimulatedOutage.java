@@ -178,7 +178,6 @@ record SimulatedOutage(
                         "",
                         "",
                         StateVersion.NONE,
-                        true,
                         mode(other) == HealMode.OBSERVE,
                         null))
                 .toList();

@@ -41,7 +41,6 @@ class PeerCodecTest {
             "cluster",
             "leader ✓",
             new StateVersion(2, 34_567),
-            true,
             false,
             null);
 
@@ -49,7 +48,7 @@ class PeerCodecTest {
         return Stream.of(
                 new PeerRequest.Report(REPORT),
                 new PeerRequest.Report(
-                        new AgentReport("b", false, null, 0, "", "", "", "", StateVersion.NONE, false, false, null)),
+                        new AgentReport("b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
                 new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
                 new PeerRequest.Release("book", 6, 8),
@@ -69,7 +68,7 @@ class PeerCodecTest {
                 new PeerReply.NotPromised("stale-copy", "", 9),
                 new PeerReply.Done("no leader"),
                 new PeerReply.Standing("cluster", new NodeStatus(NodeStatus.Kind.LIMBO, false)),
-                new PeerReply.Tokens(new Secret("S"), true, List.of(new Endpoint("10.0.0.1", 2377))),
+                new PeerReply.Tokens(new Secret("S"), List.of(new Endpoint("10.0.0.1", 2377))),
                 new PeerReply.Inventory("cluster", new SwarmObjects(List.of())),
                 new PeerReply.Word(new TaskAssignments(
                         "ready", List.of("t1"), List.of(), Map.of("t2", 60_000L), Map.of("db", "db"), 5_000)),

@@ -88,7 +88,6 @@ class PeerMessengerTest {
                 "",
                 "",
                 StateVersion.NONE,
-                true,
                 false,
                 null);
     }

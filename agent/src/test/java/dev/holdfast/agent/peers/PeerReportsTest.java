@@ -17,7 +17,7 @@ class PeerReportsTest {
 
     private void hear(@Nullable SwarmState state, Duration forHowLong, String node) {
         heard.recordReport(new AgentReport(
-                "b", false, state, forHowLong.toMillis(), node, "", "", "", StateVersion.NONE, true, false, null));
+                "b", false, state, forHowLong.toMillis(), node, "", "", "", StateVersion.NONE, false, null));
     }
 
     private Map<String, String> expectedBack() {
@@ -63,7 +63,7 @@ class PeerReportsTest {
     void whoeverMakesUpNamesKeepsNobodyOut() {
         for (int i = 0; i < 300; i++) {
             heard.recordReport(
-                    new AgentReport("liar" + i, false, null, 0, "", "", "", "", StateVersion.NONE, true, false, null));
+                    new AgentReport("liar" + i, false, null, 0, "", "", "", "", StateVersion.NONE, false, null));
         }
         heard.makeRoom(Set.of("b"));
         hear(SwarmState.HAS_LEADER, Duration.ZERO, "n2");

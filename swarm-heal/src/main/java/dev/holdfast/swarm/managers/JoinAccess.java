@@ -23,7 +23,7 @@ sealed interface JoinAccess {
     int MAX_MANAGERS = 9;
 
     /** An agent has given the token, and managers answer. */
-    record Open(JoinRequest request, boolean manager) implements JoinAccess {}
+    record Open(JoinRequest request) implements JoinAccess {}
 
     /** Joining is not possible now. */
     record Closed(Plan plan) implements JoinAccess {}
@@ -48,7 +48,7 @@ sealed interface JoinAccess {
         for (AgentReport member : members) {
             PeerRequest request = new PeerRequest.Tokens(member.clusterId(), formerNodeId);
             PeerReply reply = ports.peers().ask(member.agent(), request, LeaderSearch.REQUEST_TIMEOUT);
-            if (reply instanceof PeerReply.Tokens(Secret token, boolean manager, List<Endpoint> managers)) {
+            if (reply instanceof PeerReply.Tokens(Secret token, List<Endpoint> managers)) {
                 List<Endpoint> answering = filterInParallel(managers, ports.managers()::answers);
                 List<Endpoint> verified = expectedCa == null
                         ? answering
@@ -61,7 +61,7 @@ sealed interface JoinAccess {
                 }
                 return verified.isEmpty()
                         ? new Closed(new Plan.Refuse(Reason.MANAGERS_OUT_OF_REACH, managers.toString()))
-                        : new Open(new JoinRequest(token, verified, advertise, port, null), manager);
+                        : new Open(new JoinRequest(token, verified, advertise, port, null));
             }
             boolean demoting = reply instanceof PeerReply.Refused refused
                     && refused.reason().equals(Reason.CHANGE_UNDER_WAY.label());

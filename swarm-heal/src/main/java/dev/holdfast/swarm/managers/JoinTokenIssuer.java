@@ -158,7 +158,7 @@ final class JoinTokenIssuer {
                 .filter(Objects::nonNull)
                 .toList();
         return ports.administration().tokens() instanceof ApiReply.Ok<SwarmAdministration.JoinTokens>(var tokens)
-                ? new PeerReply.Tokens(manager ? tokens.manager() : tokens.worker(), manager, managers)
+                ? new PeerReply.Tokens(manager ? tokens.manager() : tokens.worker(), managers)
                 : PeerReply.refused(Reason.NO_TOKEN, "the engine did not return it");
     }
 

@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId empty if not known
  * @param leaderId the node id of the leader it sees, empty without one
  * @param lineage how new its copy of the cluster is
- * @param everInSwarm whether it has ever seen its engine in a Swarm, also before a restart
  * @param observes whether it only says what it would do
  * @param runningServices the ids of the services that have a container on its host; null if not reported, e.g. by a manager with a leader
  */
@@ -30,7 +29,6 @@ public record AgentReport(
         String clusterId,
         String leaderId,
         StateVersion lineage,
-        boolean everInSwarm,
         boolean observes,
         @Nullable Set<String> runningServices) {
 

@@ -57,9 +57,8 @@ public sealed interface PeerReply {
      * A join token and the managers to join.
      *
      * @param token for the role that the answering agent chose
-     * @param manager whether that role is manager
      */
-    record Tokens(Secret token, boolean manager, List<Endpoint> managers) implements PeerReply {
+    record Tokens(Secret token,  List<Endpoint> managers) implements PeerReply {
 
         public Tokens {
             managers = List.copyOf(managers);

@@ -206,7 +206,6 @@ class ConditionsTest {
                 "cluster1",
                 "",
                 new StateVersion(0, index),
-                true,
                 false,
                 null);
     }
@@ -325,7 +324,6 @@ refuse("nobody knows what ran", Reason.DATA_UNKNOWN,
                                     "cluster1",
                                     "",
                                     new StateVersion(0, 5),
-                                    true,
                                     false,
                                     null))
                             .accept(s);
@@ -344,7 +342,6 @@ refuse("nobody knows what ran", Reason.DATA_UNKNOWN,
                                 "",
                                 "",
                                 new StateVersion(0, 5),
-                                true,
                                 false,
                                 null))),
                 refuse(

@@ -291,7 +291,6 @@ class KeepersRealEngineTest {
                 seen.cluster() == null ? "" : seen.cluster().id(),
                 seen.leader().map(Manager::id).orElse(""),
                 lineage,
-                true,
                 false,
                 null);
     }

@@ -88,7 +88,7 @@ class LyingAgentTest {
                             : new PeerReply.NoAnswer("");
                 case PeerRequest.Tokens _ when lies && laterLie != null -> laterLie;
                 case PeerRequest.Tokens _ ->
-                    new PeerReply.Tokens(handedOut.manager(), true, List.of(new Endpoint("10.0.0.9", 2377)));
+                    new PeerReply.Tokens(handedOut.manager(), List.of(new Endpoint("10.0.0.9", 2377)));
                 default -> new PeerReply.NoAnswer("");
             };
         }
@@ -134,7 +134,6 @@ class LyingAgentTest {
                 "c1",
                 leader,
                 new StateVersion(epoch, 0),
-                true,
                 false,
                 null));
     }
@@ -266,9 +265,9 @@ class LyingAgentTest {
         return Stream.of(
                 new PeerReply.NoAnswer(""),
                 PeerReply.refused(Reason.CHANGE_UNDER_WAY, ""),
-                new PeerReply.Tokens(right, true, List.of()),
+                new PeerReply.Tokens(right, List.of()),
                 new PeerReply.Tokens(
-                        new Secret(right.reveal() + "wrong"), true, List.of(new Endpoint("10.0.0.9", 2377))));
+                        new Secret(right.reveal() + "wrong"), List.of(new Endpoint("10.0.0.9", 2377))));
     }
 
     @ParameterizedTest

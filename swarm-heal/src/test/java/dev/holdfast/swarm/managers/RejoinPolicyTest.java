@@ -73,7 +73,6 @@ class RejoinPolicyTest {
                     "c1",
                     theirLeader,
                     new StateVersion(theirEpoch, 0),
-                    true,
                     false,
                     null);
             Plan plan = RejoinPolicy.decide(new RejoinPolicy.Inputs(

@@ -71,7 +71,6 @@ class RejoinTest {
                     "c1",
                     "n2",
                     leadersLineage,
-                    true,
                     false,
                     null);
             return hearing ? List.of(new Heard(report, clock.nanos())) : List.of();

@@ -538,7 +538,6 @@ class OnceKeeperTest {
                             "",
                             "m1",
                             StateVersion.NONE,
-                            true,
                             false,
                             null),
                     0);

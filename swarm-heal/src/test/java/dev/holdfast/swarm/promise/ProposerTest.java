@@ -108,7 +108,6 @@ class ProposerTest {
                                     "c",
                                     "",
                                     StateVersion.NONE,
-                                    true,
                                     false,
                                     null),
                             clock.nanos()

@@ -98,6 +98,6 @@ class StalledConnectionResetterTest implements StalledConnectionResetter.Connect
 
     private static AgentReport report(int host, SwarmState state) {
         return new AgentReport(
-                "", false, state, 0, "n" + host, "10.0.0." + host, "", "", StateVersion.NONE, true, false, null);
+                "", false, state, 0, "n" + host, "10.0.0." + host, "", "", StateVersion.NONE, false, null);
     }
 }

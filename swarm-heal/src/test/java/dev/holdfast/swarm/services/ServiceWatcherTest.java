@@ -227,7 +227,7 @@ class ServiceWatcherTest {
 
     private static AgentReport report(String node, Set<String> running) {
         return new AgentReport(
-                node, false, SwarmState.WORKER, 0, node, "", "", "", StateVersion.NONE, true, false, running);
+                node, false, SwarmState.WORKER, 0, node, "", "", "", StateVersion.NONE, false, running);
     }
 
     private boolean needsLeader(ReportedServices reported) {
@@ -256,7 +256,7 @@ class ServiceWatcherTest {
         constraintOfDb = "node.id!=n1";
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         List<AgentReport> lie = List.of(new AgentReport(
-                "n2", false, SwarmState.WORKER, 0, "n3", "", "", "", StateVersion.NONE, true, false, Set.of()));
+                "n2", false, SwarmState.WORKER, 0, "n3", "", "", "", StateVersion.NONE, false, Set.of()));
 
         assertThat(needsLeader(ReportedServices.of(lie))).as("db still runs").isFalse();
         answering.clear();
