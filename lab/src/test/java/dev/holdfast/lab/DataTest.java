@@ -13,39 +13,52 @@ import org.junit.jupiter.api.Test;
 @Tag("swarm-matrix")
 @Tag("soak")
 class DataTest {
-private static final String ADVICE = "docker service update --constraint-add node.hostname==m2 db";
+    private static final String ADVICE = "docker service update --constraint-add node.hostname==m2 db";
 
-@Test
-void noForceUntilTheServiceIsTiedToItsData(Lab lab) throws Exception {
-SwarmTrial.run("a volume is on the lost host", lab, Setup.of(2), trial -> {
-Dockerd survivor = trial.manager(1);
-Dockerd home = trial.manager(2);
-AgentProcess agent = trial.agent(survivor);
-Swarm.createWebService(survivor, "db", List.of("--mount", "src=db,dst=/data", "--constraint", "node.hostname==m2"));
-Await.until("db to run", SwarmTrial.RAFT, () -> !home.docker("ps", "-q", "-f", "name=db").isBlank());
-survivor.docker("service", "update", "-d", "--no-resolve-image", "--constraint-rm", "node.hostname==m2", "db");
-Await.until("the warning", SwarmTrial.RAFT, () -> agent.status().toString().contains(ADVICE));
-assertThat(agent.command("whatif", "--lose", "m2")).contains("[data-at-risk]", ADVICE, "holdfast heal now");
+    @Test
+    void noForceUntilTheServiceIsTiedToItsData(Lab lab) throws Exception {
+        SwarmTrial.run("a volume is on the lost host", lab, Setup.of(2), trial -> {
+            Dockerd survivor = trial.manager(1);
+            Dockerd home = trial.manager(2);
+            AgentProcess agent = trial.agent(survivor);
+            Swarm.createWebService(
+                    survivor, "db", List.of("--mount", "src=db,dst=/data", "--constraint", "node.hostname==m2"));
+            Await.until(
+                    "db to run",
+                    SwarmTrial.RAFT,
+                    () -> !home.docker("ps", "-q", "-f", "name=db").isBlank());
+            survivor.docker(
+                    "service", "update", "-d", "--no-resolve-image", "--constraint-rm", "node.hostname==m2", "db");
+            Await.until(
+                    "the warning",
+                    SwarmTrial.RAFT,
+                    () -> agent.status().toString().contains(ADVICE));
+            assertThat(agent.command("whatif", "--lose", "m2")).contains("[data-at-risk]", ADVICE, "holdfast heal now");
 
-trial.agent(home).close();
-agent.terminate();
-home.host().link().cut();
-agent.restart();
-agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
-assertThat(agent.tryCommand("status").out()).contains(ADVICE, "holdfast heal now");
-Await.holdsFor("no force", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
+            trial.agent(home).close();
+            agent.terminate();
+            home.host().link().cut();
+            agent.restart();
+            agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
+            assertThat(agent.tryCommand("status").out()).contains(ADVICE, "holdfast heal now");
+            Await.holdsFor("no force", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
 
-home.host().link().mend();
-agent.awaitSwarmState("HAS_LEADER", SwarmTrial.REUNION);
-survivor.docker("service", "update", "-d", "--no-resolve-image", "--constraint-add", "node.hostname==m2", "db");
-Await.until("the warning to end", SwarmTrial.RAFT, () -> {
-var status = agent.status();
-return status.at("/swarm/services").has("faults") && !status.toString().contains("data-not-pinned");
-});
-home.host().link().cut();
-Await.until("a force", SwarmTrial.REUNION, () -> agent.forceCalls() == 1);
-Await.until("db to wait for its host", Duration.ofMinutes(2), () -> survivor.docker("service", "ps", "db").contains("Pending"));
-assertThat(survivor.docker("volume", "ls", "-q")).isEmpty();
-});
-}
+            home.host().link().mend();
+            agent.awaitSwarmState("HAS_LEADER", SwarmTrial.REUNION);
+            survivor.docker(
+                    "service", "update", "-d", "--no-resolve-image", "--constraint-add", "node.hostname==m2", "db");
+            Await.until("the warning to end", SwarmTrial.RAFT, () -> {
+                var status = agent.status();
+                return status.at("/swarm/services").has("faults")
+                        && !status.toString().contains("data-not-pinned");
+            });
+            home.host().link().cut();
+            Await.until("a force", SwarmTrial.REUNION, () -> agent.forceCalls() == 1);
+            Await.until(
+                    "db to wait for its host",
+                    Duration.ofMinutes(2),
+                    () -> survivor.docker("service", "ps", "db").contains("Pending"));
+            assertThat(survivor.docker("volume", "ls", "-q")).isEmpty();
+        });
+    }
 }

@@ -73,7 +73,6 @@ class LoadBalancerAfterForceTest {
                     Runnable allowRestarts =
                             () -> trial.managers().forEach(engine -> trial.configure(engine, engine.restartSetting()));
                     publishPage(trial);
-                    letAgentsSeeTheGossipWork(trial);
                     allowRestarts.run();
                     lost.forEach(engine -> engine.host().link().cut());
                     trial.agent(survivor).process().awaitLine("[stale-load-balancer]", SwarmTrial.REUNION);
@@ -82,7 +81,8 @@ class LoadBalancerAfterForceTest {
                     trial.assertWholeAgain(back);
                     // The survivor's engine has a new process id.
                     allowRestarts.run();
-                    // Docker 26 may leave the survivor out of the gossip, until an agent restarts another engine.
+                    // Docker 26 may leave the survivor out of the gossip, until its agent restarts the engine once
+                    // more.
                     Await.untilEqual("nodes that gossip", CuresTest.CURE, () -> CuresTest.gossipPeers(survivor), 4);
                     trial.took("gossip", back);
                     trial.giveForcesTheirTime();
@@ -186,21 +186,6 @@ class LoadBalancerAfterForceTest {
         Swarm.createWebService(
                 trial.manager(1), "page", List.of("--constraint", "node.role==worker", "--publish", "80:80"));
         Await.until("the load balancer to reach the task", SwarmTrial.RAFT, () -> reachesWorker(trial.manager(1)));
-    }
-
-    /** An agent cures only what it has seen work. It checks when it starts, and otherwise only after minutes. */
-    private static void letAgentsSeeTheGossipWork(SwarmTrial trial) {
-        for (Dockerd engine : trial.managers()) {
-            trial.agent(engine).close();
-            trial.agent(engine).restart();
-        }
-        for (Dockerd engine : trial.managers()) {
-            Await.until(
-                    "the agent to check the gossip",
-                    SwarmTrial.RAFT,
-                    () -> engine.host()
-                            .succeeds("grep", "-q", "GOSSIP", engine.host().folder() + "/state/services-worked.json"));
-        }
     }
 
     private static void loseTheOtherManager(SwarmTrial trial) {

@@ -79,8 +79,7 @@ final class Agents {
     private AgentReport report(Rig rig) {
         SwarmHealer.Poll poll = rig.healer.latest();
         if (poll == null) {
-            return new AgentReport(
-                    name(rig), false, null, 0, "", "", "", "", rig.healer.stateVersion(), false, null);
+            return new AgentReport(name(rig), false, null, 0, "", "", "", "", rig.healer.stateVersion(), false, null);
         }
         SwarmSnapshot seen = poll.snapshot();
         return new AgentReport(

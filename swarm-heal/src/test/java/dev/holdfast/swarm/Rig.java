@@ -70,17 +70,7 @@ public final class Rig implements HealListener {
 
     /** What the agents beside living managers report while there are no {@link #peers}: that they are no MASTER, unless a test says otherwise. */
     Function<Manager, AgentReport> told = manager -> new AgentReport(
-            manager.id(),
-            false,
-            SwarmState.NO_LEADER,
-            0,
-            manager.id(),
-            "at",
-            "",
-            "",
-            StateVersion.NONE,
-            false,
-            null);
+            manager.id(), false, SwarmState.NO_LEADER, 0, manager.id(), "at", "", "", StateVersion.NONE, false, null);
 
     /** The managers, by id, whose agent answers although their engine does not. */
     final Set<String> agentOnly = ConcurrentHashMap.newKeySet();
@@ -130,7 +120,7 @@ public final class Rig implements HealListener {
         this.clock = clock;
         this.store = StateFolder.in(stateDir);
         FakeServices.seenBefore(store, "m1");
-this.healer = newHealer(mode);
+        this.healer = newHealer(mode);
     }
 
     static SwarmConfig config(HealMode mode) {

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm;
 
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.api.ApiReply;
@@ -19,6 +17,8 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A Swarm with a leader, and a container that says that its name and its task are broken. */
 class ServicesCuredTest {
@@ -28,7 +28,7 @@ class ServicesCuredTest {
 
     private final List<String> done = new ArrayList<>();
     private int entered;
-private boolean localData;
+    private boolean localData;
     private Rig rig;
 
     @BeforeEach
@@ -147,20 +147,20 @@ private boolean localData;
         assertThat(rig.healer.status().cure().kind()).isEqualTo("would-restart-engine");
     }
 
-@ParameterizedTest
-@EnumSource(names = {"GUARDED", "EAGER"})
-void onlyAnOperatorForcesWhileAServiceCouldLoseItsData(HealMode mode) {
-localData = true;
-rig.runSeconds(30);
-rig.engine = () -> Swarms.noLeader(3);
-rig.newHealer(mode);
-rig.master();
-rig.runSeconds(2_000);
-assertThat(rig.forced).isEmpty();
-assertThat(rig.healer.status().plan().reason()).isEqualTo(Reason.DATA_AT_RISK);
-var order = rig.healer.order();
-rig.runSeconds(1);
-assertThat(order.join().plan().detail()).contains("overruled: data-at-risk");
-assertThat(rig.forced).hasSize(1);
-}
+    @ParameterizedTest
+    @EnumSource(names = {"GUARDED", "EAGER"})
+    void onlyAnOperatorForcesWhileAServiceCouldLoseItsData(HealMode mode) {
+        localData = true;
+        rig.runSeconds(30);
+        rig.engine = () -> Swarms.noLeader(3);
+        rig.newHealer(mode);
+        rig.master();
+        rig.runSeconds(2_000);
+        assertThat(rig.forced).isEmpty();
+        assertThat(rig.healer.status().plan().reason()).isEqualTo(Reason.DATA_AT_RISK);
+        var order = rig.healer.order();
+        rig.runSeconds(1);
+        assertThat(order.join().plan().detail()).contains("overruled: data-at-risk");
+        assertThat(rig.forced).hasSize(1);
+    }
 }

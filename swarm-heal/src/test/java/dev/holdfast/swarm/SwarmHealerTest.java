@@ -519,8 +519,8 @@ class SwarmHealerTest {
         assertThat(rig.forced).isEmpty();
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("peer-sees-leader");
         // Two of five are left, so a force would be right, were it known what the other one's agent does.
-        rig.told = _ -> new AgentReport(
-                "b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", StateVersion.NONE, false, null);
+        rig.told = _ ->
+                new AgentReport("b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", StateVersion.NONE, false, null);
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("agent-not-asked");
@@ -802,6 +802,7 @@ class SwarmHealerTest {
         for (long seconds : new long[] {0, 3, 10}) {
             Rig rig = new Rig(stateDir.resolve("disk" + seconds));
             MemoryFiles files = new MemoryFiles();
+            FakeServices.seenBefore(files, "m1");
             rig.store = new SlowDisk(files, () -> rig.clock.advance(Duration.ofSeconds(seconds)));
             rig.newHealer(HealMode.GUARDED);
             long[] polledAt = {0};
@@ -1009,6 +1010,7 @@ class SwarmHealerTest {
     void aStateDirectoryThatCannotBeWrittenMeansNoForce() throws IOException {
         Path file = Files.writeString(stateDir.resolve("file"), "in the way");
         Rig rig = new Rig(file.resolve("state"));
+        rig.runSeconds(10);
         rig.engine = () -> Swarms.noLeader(2);
         rig.master();
         rig.runSeconds(600);

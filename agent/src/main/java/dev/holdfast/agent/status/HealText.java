@@ -168,8 +168,9 @@ public final class HealText {
                     "advertise-address-not-local",
                     "advertise-address-unusable" ->
                 "nothing, until swarm.advertise-address is right (reload after the change)";
-            case "data-at-risk", "data-unknown" -> "nothing, until the other managers are back or you run holdfast heal now";
-case "swarm-locked" -> "nothing: unlock the Swarm with its key (docker swarm unlock)";
+            case "data-at-risk", "data-unknown" ->
+                "nothing, until the other managers are back or you run holdfast heal now";
+            case "swarm-locked" -> "nothing: unlock the Swarm with its key (docker swarm unlock)";
             case "autolock" -> "nothing: a Swarm with autolock can't be forced, so other managers have to come back";
             case "not-in-swarm" -> "nothing: this host is not in a Swarm";
             case "not-a-manager" ->

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.status;
 
-import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.config.report.ConfigWarning;
@@ -8,6 +7,7 @@ import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.swarm.cluster.Excerpt;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmState;
@@ -83,7 +83,7 @@ public final class HostProblems {
             ProblemKind.SERVICES_NOT_WHOLE,
             ProblemKind.SERVICES_UNKNOWN,
             ProblemKind.DATA_NOT_PINNED,
-ProblemKind.PORT_NOT_AT_VIP,
+            ProblemKind.PORT_NOT_AT_VIP,
             ProblemKind.TASK_FROZEN,
             ProblemKind.TASK_NOT_GUARDED,
             ProblemKind.NO_MANAGER_MAY_FAIL);
@@ -349,7 +349,7 @@ ProblemKind.PORT_NOT_AT_VIP,
                             (shared ? "" : "seen from " + status.node() + ": ") + Excerpt.join("; ", texts),
                             "sudo holdfast test"));
             checkHostPorts(services.portsElsewhere());
-checkData(services.dataRisks(), swarm);
+            checkData(services.dataRisks(), swarm);
         }
         checkManagers(swarm);
         if (!status.peers().on() && swarm.managers().size() > 1) {
@@ -358,14 +358,19 @@ checkData(services.dataRisks(), swarm);
     }
 
     /** Told in advance, because only a leader accepts the constraint. */
-private void checkData(List<DataRisk> risks, HealStatus swarm) {
-if (!risks.isEmpty() && swarm.managers().size() > 1) {
-add(ProblemKind.DATA_NOT_PINNED, "swarm", DataRisk.names(risks) + " could start on a host without its data, so a lost quorum may wait for holdfast heal now."
-+ " If every host has that data, give the service the label holdfast.data=movable", String.join("\n", DataRisk.remedies(risks)));
-}
-}
+    private void checkData(List<DataRisk> risks, HealStatus swarm) {
+        if (!risks.isEmpty() && swarm.managers().size() > 1) {
+            add(
+                    ProblemKind.DATA_NOT_PINNED,
+                    "swarm",
+                    DataRisk.names(risks)
+                            + " could start on a host without its data, so a lost quorum may wait for holdfast heal now."
+                            + " If every host has that data, give the service the label holdfast.data=movable",
+                    String.join("\n", DataRisk.remedies(risks)));
+        }
+    }
 
-private boolean tracksSwarm() {
+    private boolean tracksSwarm() {
         return status.instances().stream()
                 .flatMap(instance -> instance.trackers().stream())
                 .anyMatch(effect -> effect.tracker().kind() == TrackerKind.SWARM);

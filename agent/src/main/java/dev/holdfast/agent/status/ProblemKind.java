@@ -64,8 +64,8 @@ public enum ProblemKind {
     /** A new leader has not heard all nodes yet, so it does not know whether their tasks run. */
     SERVICES_UNKNOWN(Severity.WARNING),
     /** A service has data on its host and is not tied to it, so a lost quorum may not be healed. */
-DATA_NOT_PINNED(Severity.WARNING),
-/** A port in host mode does not answer on the host that holds the virtual addresses. */
+    DATA_NOT_PINNED(Severity.WARNING),
+    /** A port in host mode does not answer on the host that holds the virtual addresses. */
     PORT_NOT_AT_VIP(Severity.WARNING),
     /** A task that must not run twice is frozen, so its clients get no answer. */
     TASK_FROZEN(Severity.ERROR),

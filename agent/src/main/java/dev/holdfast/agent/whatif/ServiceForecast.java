@@ -57,7 +57,9 @@ record ServiceForecast(String name, String outcome, String text) {
                 forecasts.add(new ServiceForecast(
                         name,
                         "moves",
-                        name + " stops, and starts on another node" + (service.spec().mayLeaveData() ? " without its data" : "") + (keepsQuorum ? "." : " after healing.")));
+                        name + " stops, and starts on another node"
+                                + (service.spec().mayLeaveData() ? " without its data" : "")
+                                + (keepsQuorum ? "." : " after healing.")));
             } else {
                 forecasts.add(
                         new ServiceForecast(name, "no-leader", name + " stops until the Swarm has a leader again."));

@@ -194,7 +194,7 @@ record SimulatedOutage(
     private Outage services(JsonNode status) {
         if (placements == null) {
             // The manager that decides knows its services. A note says that this host does not.
-return new Outage(0, true, List.of(), 0, Outage.NOT_KNOWN, List.of(), List.of(), List.of());
+            return new Outage(0, true, List.of(), 0, Outage.NOT_KNOWN, List.of(), List.of(), List.of());
         }
         String id = nodeId(status);
         List<TaskMap.Placement> places = new ArrayList<>();
@@ -203,7 +203,12 @@ return new Outage(0, true, List.of(), 0, Outage.NOT_KNOWN, List.of(), List.of(),
         for (Placements.Service service : placements.services()) {
             SwarmService spec = service.spec();
             places.add(new TaskMap.Placement(
-                    spec.id(), spec.name(), Set.copyOf(service.nodeIds()), Set.of(), spec.oneShot(), spec.mayLeaveData()));
+                    spec.id(),
+                    spec.name(),
+                    Set.copyOf(service.nodeIds()),
+                    Set.of(),
+                    spec.oneShot(),
+                    spec.mayLeaveData()));
             // Without a leader, a task that must not run twice is frozen on every host.
             for (String node : spec.once() ? List.<String>of() : service.nodeIds()) {
                 if (node.equals(id)) {
@@ -223,7 +228,9 @@ return new Outage(0, true, List.of(), 0, Outage.NOT_KNOWN, List.of(), List.of(),
                         Map.of(),
                         Map.of(),
                         placements.eligibleNodes(),
-                        alive.contains(id) ? Set.of() : Set.of(id), placements.nodes().stream().collect(Collectors.toMap(Placements.Node::id, Placements.Node::hostname)))
+                        alive.contains(id) ? Set.of() : Set.of(id),
+                        placements.nodes().stream()
+                                .collect(Collectors.toMap(Placements.Node::id, Placements.Node::hostname)))
                 .outage(0, elsewhere, alive, here, List.of());
     }
 

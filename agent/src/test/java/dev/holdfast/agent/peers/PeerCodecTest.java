@@ -241,7 +241,7 @@ class PeerCodecTest {
     @Test
     void aTokenIsNotQuotedByWhoeverCannotReadIt() {
         for (String token : List.of("\"SWMTKN-1-x\"", "{\"reveal\":[\"SWMTKN-1-x\"]}", "{\"SWMTKN-1-x\":1}")) {
-            String text = "{\"type\":\"Tokens\",\"body\":{\"token\":" + token + ",\"manager\":true,\"managers\":[]}}";
+            String text = "{\"type\":\"Tokens\",\"body\":{\"token\":" + token + ",\"managers\":[]}}";
             UnreadableException refused = catchThrowableOfType(UnreadableException.class, () -> PeerCodec.reply(text));
             assertThat(refused).as(token).isNotNull();
             assertThat(refused.toString()).doesNotContain("SWMTKN");

@@ -212,15 +212,17 @@ class WhatIfTest {
         assertThat(WhatIf.text(lose("10.0.0.1"))).contains("Several hosts are called pi");
     }
 
-/** These hosts have one name, so only the id ties a service to one of them. */
-@Test
-void aServiceThatCouldStartWithoutItsDataStopsHealing() {
-SwarmService db = new SwarmService("db", "db", 1, Map.of(), List.of(), 1, false, true, false);
-services.add(new Placements.Service(db, List.of(), List.of(), NOTHING, List.of("id-a")));
-assertThat(WhatIf.text(lose("a b"))).contains("[data-at-risk]", "--constraint-add node.id==id-a db", "holdfast heal now");
-assertThat(WhatIf.text(lose("a"))).contains("another node without its data");
-assertThat(lose("b c").at("/healing/plan").asText()).isEqualTo("force");
-services.set(1, new Placements.Service(db, List.of("node.labels.Disk==ssd"), List.of(), NOTHING, List.of("id-a")));
-assertThat(lose("a b").at("/healing/plan").asText()).isEqualTo("force");
-}
+    /** These hosts have one name, so only the id ties a service to one of them. */
+    @Test
+    void aServiceThatCouldStartWithoutItsDataStopsHealing() {
+        SwarmService db = new SwarmService("db", "db", 1, Map.of(), List.of(), 1, false, true, false);
+        services.add(new Placements.Service(db, List.of(), List.of(), NOTHING, List.of("id-a")));
+        assertThat(WhatIf.text(lose("a b")))
+                .contains("[data-at-risk]", "--constraint-add node.id==id-a db", "holdfast heal now");
+        assertThat(WhatIf.text(lose("a"))).contains("another node without its data");
+        assertThat(lose("b c").at("/healing/plan").asText()).isEqualTo("force");
+        services.set(
+                1, new Placements.Service(db, List.of("node.labels.Disk==ssd"), List.of(), NOTHING, List.of("id-a")));
+        assertThat(lose("a b").at("/healing/plan").asText()).isEqualTo("force");
+    }
 }

@@ -21,7 +21,8 @@ public record Outage(
         int running,
         int here,
         List<String> expectedBack,
-        List<String> unschedulable, List<DataRisk> dataRisks) {
+        List<String> unschedulable,
+        List<DataRisk> dataRisks) {
 
     /** The engine did not say. */
     public static final int NOT_KNOWN = -1;
@@ -33,7 +34,7 @@ public record Outage(
 
     /** {@return an outage for which the earlier task placement is unknown} */
     public static Outage unknown(long sinceNanos, int here) {
-        return new Outage(sinceNanos, false, List.of(), 0, here, List.of(), List.of(),List.of());
+        return new Outage(sinceNanos, false, List.of(), 0, here, List.of(), List.of(), List.of());
     }
 
     /** {@return whether a leader could start a service that has stopped} */

@@ -61,6 +61,8 @@ public record SwarmService(
         return replicas != 0 && replicas != JOB;
     }
 
-/** {@return whether Swarm may replace a task on a host without its data, unless a constraint prevents that} */
-public boolean mayLeaveData() { return localData && replicas > 0 && !oneShot; }
+    /** {@return whether Swarm may replace a task on a host without its data, unless a constraint prevents that} */
+    public boolean mayLeaveData() {
+        return localData && replicas > 0 && !oneShot;
+    }
 }

@@ -45,7 +45,7 @@ public final class Conditions {
             new WitnessesAnswer(),
             new AddressToAdvertise(),
             new DataStaysWithServices(),
-new WorthTheOutage());
+            new WorthTheOutage());
 
     private Conditions() {}
 

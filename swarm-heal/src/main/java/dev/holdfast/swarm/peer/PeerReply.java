@@ -58,7 +58,7 @@ public sealed interface PeerReply {
      *
      * @param token for the role that the answering agent chose
      */
-    record Tokens(Secret token,  List<Endpoint> managers) implements PeerReply {
+    record Tokens(Secret token, List<Endpoint> managers) implements PeerReply {
 
         public Tokens {
             managers = List.copyOf(managers);

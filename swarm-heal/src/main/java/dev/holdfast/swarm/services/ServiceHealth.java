@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.swarm.cluster.Excerpt;
 import java.time.Instant;
 import java.util.List;
@@ -21,7 +21,9 @@ public record ServiceHealth(
         int services,
         List<Fault> faults,
         List<String> notChecked,
-        List<String> portsElsewhere, List<DataRisk> dataRisks, @Nullable Instant checkedAt) {
+        List<String> portsElsewhere,
+        List<DataRisk> dataRisks,
+        @Nullable Instant checkedAt) {
 
     static final String NOT_LISTED = "the engine does not list the services or their tasks, so nothing is checked";
 

@@ -210,7 +210,7 @@ public final class ServiceWatcher {
                         .toList(),
                 notChecked,
                 PortCheck.elsewhere(seen, list, eligible),
-map == null ? List.of() : map.dataRisks(list.readyNodes()),
+                map == null ? List.of() : map.dataRisks(list.readyNodes()),
                 checkedAt);
     }
 
@@ -450,7 +450,14 @@ map == null ? List.of() : map.dataRisks(list.readyNodes()),
                 .map(SwarmNode::id)
                 .collect(Collectors.toSet());
         TaskMap current = TaskMap.of(
-                seen.nodeId(), services, tasks, addresses, drained, eligibleNodes(seen, services), unavailable, seen.nodes().stream().collect(Collectors.toMap(SwarmNode::id, SwarmNode::hostname)));
+                seen.nodeId(),
+                services,
+                tasks,
+                addresses,
+                drained,
+                eligibleNodes(seen, services),
+                unavailable,
+                seen.nodes().stream().collect(Collectors.toMap(SwarmNode::id, SwarmNode::hostname)));
         Set<String> settled = new HashSet<>(seen.readyNodes());
         lostSinceNanos.keySet().removeIf(id -> settled.contains(id) || !addresses.containsKey(id));
         for (String id : addresses.keySet()) {

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.services;
 
-import java.util.Comparator;
 import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.swarm.cluster.Outage;
 import dev.holdfast.swarm.cluster.Placements;
@@ -11,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +38,8 @@ public record TaskMap(
         Map<String, String> addresses,
         Map<String, Long> drained,
         Map<String, Set<String>> eligible,
-        Set<String> unavailable, Map<String, String> hostnames) {
+        Set<String> unavailable,
+        Map<String, String> hostnames) {
 
     private static final Duration RECENT_FAILURE = Duration.ofMinutes(10);
     private static final Set<String> STARTING = Set.of("assigned", "accepted", "preparing", "ready", "starting");
@@ -50,7 +51,13 @@ public record TaskMap(
      * @param oneShot {@link SwarmService#oneShot}
      * @param mayLeaveData {@link SwarmService#mayLeaveData}
      */
-    public record Placement(String serviceId, String name, Set<String> nodes, Set<String> starting, boolean oneShot, boolean mayLeaveData) {
+    public record Placement(
+            String serviceId,
+            String name,
+            Set<String> nodes,
+            Set<String> starting,
+            boolean oneShot,
+            boolean mayLeaveData) {
 
         public Placement {
             nodes = Set.copyOf(nodes);
@@ -75,7 +82,8 @@ public record TaskMap(
             Map<String, String> addresses,
             Map<String, Long> drained,
             Map<String, Set<String>> eligible,
-            Set<String> unavailable, Map<String, String> hostnames) {
+            Set<String> unavailable,
+            Map<String, String> hostnames) {
         Map<String, Set<String>> nodes = new HashMap<>();
         tasks.stream()
                 .filter(SwarmTask::isRunning)
@@ -89,7 +97,8 @@ public record TaskMap(
                         service.name(),
                         nodes.getOrDefault(service.id(), Set.of()),
                         startingNodes(tasksOf.apply(service)),
-                        service.oneShot(), service.mayLeaveData()))
+                        service.oneShot(),
+                        service.mayLeaveData()))
                 .toList();
         return new TaskMap(nodeId, placements, addresses, drained, eligible, unavailable, hostnames);
     }
@@ -129,14 +138,16 @@ public record TaskMap(
                                             service.name(),
                                             old,
                                             service.starting(),
-                                            service.oneShot(), service.mayLeaveData())
+                                            service.oneShot(),
+                                            service.mayLeaveData())
                                     : service;
                         })
                         .toList(),
                 addresses,
                 drained,
                 eligible,
-                unavailable, hostnames);
+                unavailable,
+                hostnames);
     }
 
     /**
@@ -170,34 +181,40 @@ public record TaskMap(
                 }
             }
         }
-        return new Outage(sinceNanos, true, missing, running, here.size(), expectedBack, unschedulable, dataRisks(alive));
-}
+        return new Outage(
+                sinceNanos, true, missing, running, here.size(), expectedBack, unschedulable, dataRisks(alive));
+    }
 
-/**
- * {@return the services with local data that another living node could take} That holds wherever they ran. A force stops this host's tasks,
- * other managers must join again, and a worker counts as lost unless it finds the new leader within 30 s.
- *
- * @param alive the other nodes that answer, by id
- */
-List<DataRisk> dataRisks(Set<String> alive) {
-return services.stream()
-.filter(Placement::mayLeaveData)
-.filter(service -> Stream.concat(Stream.of(nodeId), alive.stream()).anyMatch(node -> mayRun(service, node) && !hasAllData(service, node)))
-.map(service -> new DataRisk(service.name(), service.nodes().stream().map(this::constraint).sorted().toList()))
-.sorted(Comparator.comparing(DataRisk::service))
-.toList();
-}
+    /**
+     * {@return the services with local data that another living node could take} That holds wherever they ran. A force stops this host's tasks,
+     * other managers must join again, and a worker counts as lost unless it finds the new leader within 30 s.
+     *
+     * @param alive the other nodes that answer, by id
+     */
+    List<DataRisk> dataRisks(Set<String> alive) {
+        return services.stream()
+                .filter(Placement::mayLeaveData)
+                .filter(service -> Stream.concat(Stream.of(nodeId), alive.stream())
+                        .anyMatch(node -> mayRun(service, node) && !hasAllData(service, node)))
+                .map(service -> new DataRisk(
+                        service.name(),
+                        service.nodes().stream().map(this::constraint).sorted().toList()))
+                .sorted(Comparator.comparing(DataRisk::service))
+                .toList();
+    }
 
-/** A service without a running task may have its data on any node that it fits. */
-private boolean hasAllData(Placement service, String node) {
-return Set.of(node).equals(service.nodes().isEmpty() ? eligible.get(service.serviceId()) : service.nodes());
-}
+    /** A service without a running task may have its data on any node that it fits. */
+    private boolean hasAllData(Placement service, String node) {
+        return Set.of(node).equals(service.nodes().isEmpty() ? eligible.get(service.serviceId()) : service.nodes());
+    }
 
-/** A name outlasts a rejoin, but it may not be unique. And a node chooses it, so it may not be fit for a shell. */
-private String constraint(String node) {
-String name = hostnames.getOrDefault(node, "");
-return name.matches("[\\w.-]{1,253}") && Collections.frequency(hostnames.values(), name) == 1 ? "node.hostname==" + name : "node.id==" + node;
-}
+    /** A name outlasts a rejoin, but it may not be unique. And a node chooses it, so it may not be fit for a shell. */
+    private String constraint(String node) {
+        String name = hostnames.getOrDefault(node, "");
+        return name.matches("[\\w.-]{1,253}") && Collections.frequency(hostnames.values(), name) == 1
+                ? "node.hostname==" + name
+                : "node.id==" + node;
+    }
 
     /** A node that lives starts its task without a leader. */
     private boolean wasStartingOnLostNodes(Placement service, Set<String> alive) {

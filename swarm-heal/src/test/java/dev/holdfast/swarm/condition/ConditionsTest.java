@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.cluster.DataRisk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.Rig;
@@ -12,6 +11,7 @@ import dev.holdfast.swarm.api.SwarmClassifier;
 import dev.holdfast.swarm.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.cluster.ClusterFacts;
 import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.Outage;
@@ -91,7 +91,7 @@ class ConditionsTest {
         /** The agents beside the other managers answer, and none of them is MASTER. */
         PeerEvidence peers = evidence(0, null, "");
 
-        Outage outage = new Outage(now - 40 * SECOND, true, List.of("web"), 2, 3, List.of(), List.of(),List.of());
+        Outage outage = new Outage(now - 40 * SECOND, true, List.of("web"), 2, 3, List.of(), List.of(), List.of());
         String nodeAddress = "10.0.0.1";
         ForceAttempts attempts = ForceAttempts.NONE;
 
@@ -283,31 +283,62 @@ class ConditionsTest {
                 force("another MASTER's node comes later", agents(report(2, true, SwarmState.NO_LEADER, 5))),
                 force(
                         "no service is missing, but the patience is over",
-                        s -> s.outage = new Outage(s.now - 600 * SECOND, true, List.of(), 2, 3, List.of(), List.of(),List.of())),
-                force("no service runs, so there is nothing to interrupt", s -> s.outage = new Outage(s.now, true, List.of(), 0, 0, List.of(), List.of(), List.of())),
+                        s -> s.outage = new Outage(
+                                s.now - 600 * SECOND, true, List.of(), 2, 3, List.of(), List.of(), List.of())),
+                force(
+                        "no service runs, so there is nothing to interrupt",
+                        s -> s.outage = new Outage(s.now, true, List.of(), 0, 0, List.of(), List.of(), List.of())),
                 force("eager has no patience", s -> {
                     s.mode = HealMode.EAGER;
-                    s.outage = new Outage(s.now, true, List.of(), 2, 3, List.of(), List.of(),List.of());
+                    s.outage = new Outage(s.now, true, List.of(), 2, 3, List.of(), List.of(), List.of());
                 }),
                 wait(
                         "every service runs",
                         Reason.SERVICES_RUN,
-                        s -> s.outage = new Outage(s.now - 599 * SECOND, true, List.of(), 2, 3, List.of(), List.of(),List.of())),
-                refuse("a service has its data on a lost host", Reason.DATA_AT_RISK, s -> s.outage = new Outage(0, true, List.of("db"), 0, 0, List.of(), List.of(), List.of(new DataRisk("db", List.of())))),
-refuse("nobody knows what ran", Reason.DATA_UNKNOWN,
+                        s -> s.outage = new Outage(
+                                s.now - 599 * SECOND, true, List.of(), 2, 3, List.of(), List.of(), List.of())),
+                refuse(
+                        "a service has its data on a lost host",
+                        Reason.DATA_AT_RISK,
+                        s -> s.outage = new Outage(
+                                0,
+                                true,
+                                List.of("db"),
+                                0,
+                                0,
+                                List.of(),
+                                List.of(),
+                                List.of(new DataRisk("db", List.of())))),
+                refuse(
+                        "nobody knows what ran",
+                        Reason.DATA_UNKNOWN,
                         s -> s.outage = Outage.unknown(s.now - 599 * SECOND, 3)),
                 wait(
                         "a host left on purpose",
                         Reason.EXPECTED_BACK,
                         s -> s.outage = new Outage(
-                                s.now - 599 * SECOND, true, List.of("web"), 2, 3, List.of("host2"), List.of(),List.of())),
+                                s.now - 599 * SECOND,
+                                true,
+                                List.of("web"),
+                                2,
+                                3,
+                                List.of("host2"),
+                                List.of(),
+                                List.of())),
                 wait(
                         "the MASTER left on purpose, long after this host had lost the leader",
                         Reason.EXPECTED_BACK,
                         s -> {
                             s.masterSince = s.now - 60 * SECOND;
                             s.outage = new Outage(
-                                    s.now - 900 * SECOND, true, List.of("web"), 2, 3, List.of("host2"), List.of(),List.of());
+                                    s.now - 900 * SECOND,
+                                    true,
+                                    List.of("web"),
+                                    2,
+                                    3,
+                                    List.of("host2"),
+                                    List.of(),
+                                    List.of());
                         }),
                 refuse(
                         "another MASTER has a newer copy",
@@ -576,7 +607,7 @@ refuse("nobody knows what ran", Reason.DATA_UNKNOWN,
                     null,
                     new Evidence(100 * SECOND, Map.of(Swarms.endpoint(2), Evidence.Sighting.NEVER), Set.of(), answers),
                     PeerEvidence.NONE,
-                    new Outage(0, true, List.of("web"), 0, 0, List.of(), List.of(),List.of()),
+                    new Outage(0, true, List.of("web"), 0, 0, List.of(), List.of(), List.of()),
                     new AdvertiseAddress.Usable(Swarms.ip("10.0.0.1")),
                     ForceAttempts.NONE,
                     100 * SECOND));

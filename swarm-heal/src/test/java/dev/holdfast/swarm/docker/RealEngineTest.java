@@ -174,8 +174,9 @@ class RealEngineTest {
                     NoPeers.NONE,
                     () -> Duration.ofDays(1000),
                     _ -> new ApiReply.NotAsked<>());
-            FakeServices.seenBefore(StateFolder.in(directory.resolve("state")), seen.get().nodeId());
-try (SwarmHealer healer = new SwarmHealer(
+            FakeServices.seenBefore(
+                    StateFolder.in(directory.resolve("state")), seen.get().nodeId());
+            try (SwarmHealer healer = new SwarmHealer(
                     config,
                     ports,
                     new Journal(StateFolder.in(directory.resolve("state")), HealClock.system()),

@@ -28,7 +28,6 @@ import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.net.InetAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -266,8 +265,7 @@ class LyingAgentTest {
                 new PeerReply.NoAnswer(""),
                 PeerReply.refused(Reason.CHANGE_UNDER_WAY, ""),
                 new PeerReply.Tokens(right, List.of()),
-                new PeerReply.Tokens(
-                        new Secret(right.reveal() + "wrong"), List.of(new Endpoint("10.0.0.9", 2377))));
+                new PeerReply.Tokens(new Secret(right.reveal() + "wrong"), List.of(new Endpoint("10.0.0.9", 2377))));
     }
 
     @ParameterizedTest

@@ -62,17 +62,7 @@ class RejoinTest {
         @Override
         public List<Heard> heard() {
             AgentReport report = new AgentReport(
-                    "b",
-                    true,
-                    SwarmState.HAS_LEADER,
-                    0,
-                    "n2",
-                    "10.0.0.2",
-                    "c1",
-                    "n2",
-                    leadersLineage,
-                    false,
-                    null);
+                    "b", true, SwarmState.HAS_LEADER, 0, "n2", "10.0.0.2", "c1", "n2", leadersLineage, false, null);
             return hearing ? List.of(new Heard(report, clock.nanos())) : List.of();
         }
 

@@ -529,17 +529,7 @@ class OnceKeeperTest {
         private static Heard heard(String name, String node) {
             return new Heard(
                     new AgentReport(
-                            name,
-                            false,
-                            SwarmState.HAS_LEADER,
-                            0,
-                            node,
-                            "",
-                            "",
-                            "m1",
-                            StateVersion.NONE,
-                            false,
-                            null),
+                            name, false, SwarmState.HAS_LEADER, 0, node, "", "", "m1", StateVersion.NONE, false, null),
                     0);
         }
 

@@ -1,8 +1,5 @@
 package dev.holdfast.swarm.services;
 
-import java.util.Set;
-import java.util.Map;
-import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
@@ -10,7 +7,10 @@ import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.host.StateFolder;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /** An engine without services; tests override what they need. */
 public class FakeServices implements ServiceGateway {
@@ -55,8 +55,9 @@ public class FakeServices implements ServiceGateway {
         return List.of();
     }
 
-/** Saves what an agent on that node knows once it has seen such an engine with a leader. */
-public static void seenBefore(StateFolder folder, String nodeId) {
-folder.trySave(ServiceWatcher.FILE, new TaskMap(nodeId, List.of(), Map.of(), Map.of(), Map.of(), Set.of(), Map.of()));
-}
+    /** Saves what an agent on that node knows once it has seen such an engine with a leader. */
+    public static void seenBefore(StateFolder folder, String nodeId) {
+        folder.trySave(
+                ServiceWatcher.FILE, new TaskMap(nodeId, List.of(), Map.of(), Map.of(), Map.of(), Set.of(), Map.of()));
+    }
 }

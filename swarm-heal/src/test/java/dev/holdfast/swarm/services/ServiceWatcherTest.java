@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.cluster.DataRisk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
@@ -9,6 +8,7 @@ import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.ClusterFacts;
 import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.Outage;
@@ -146,7 +146,7 @@ class ServiceWatcherTest {
         answering.retainAll(Set.of("10.0.0.1"));
         // Also after a restart of the agent.
         Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD);
-        assertThat(outage).isEqualTo(new Outage(5, true, List.of("db"), 1, 1, List.of(), List.of(),List.of()));
+        assertThat(outage).isEqualTo(new Outage(5, true, List.of("db"), 1, 1, List.of(), List.of(), List.of()));
         assertThat(outage.text()).contains("without a running task: db", "stop 1 container here");
     }
 
@@ -226,8 +226,7 @@ class ServiceWatcherTest {
     }
 
     private static AgentReport report(String node, Set<String> running) {
-        return new AgentReport(
-                node, false, SwarmState.WORKER, 0, node, "", "", "", StateVersion.NONE, false, running);
+        return new AgentReport(node, false, SwarmState.WORKER, 0, node, "", "", "", StateVersion.NONE, false, running);
     }
 
     private boolean needsLeader(ReportedServices reported) {
@@ -611,8 +610,8 @@ class ServiceWatcherTest {
                 .containsKey("n2");
     }
 
-@ParameterizedTest
-@CsvSource(textBlock = """
+    @ParameterizedTest
+    @CsvSource(textBlock = """
             # db ran on, replicas, constraint, who answers, drained, advice
             n3,    1,  node.id!=none, nobody,   '', --constraint-add node.hostname==n3 db
             n3,    1,  node.id==n3,   10.0.0.2, '', ^$
@@ -630,15 +629,16 @@ class ServiceWatcherTest {
             '',    1,  node.id!=none, nobody,   '', node.hostname==HOST
             '',    1,  node.id==n1,   nobody,   '', ^$
             """)
-void aServiceWithLocalDataIsAtRiskIfAnotherLivingNodeCouldTakeIt(String ranOn, int replicas, String constraint, String answers, String drained, String advice) {
-constraintOfDb = constraint;
-services.set(1, new SwarmService("db", "db", replicas, Map.of(), List.of(), 1, false, true, false));
-tasks.removeLast();
-Stream.of("n1", "n3").filter(ranOn::contains).forEach(node -> tasks.add(task("db", node)));
-watcher().polled(poll(SwarmState.HAS_LEADER, drained));
-answering.retainAll(Set.of(answers));
-// Also after a restart of the agent.
-Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD);
-assertThat(String.join("", DataRisk.remedies(outage.dataRisks()))).containsPattern(advice);
-}
+    void aServiceWithLocalDataIsAtRiskIfAnotherLivingNodeCouldTakeIt(
+            String ranOn, int replicas, String constraint, String answers, String drained, String advice) {
+        constraintOfDb = constraint;
+        services.set(1, new SwarmService("db", "db", replicas, Map.of(), List.of(), 1, false, true, false));
+        tasks.removeLast();
+        Stream.of("n1", "n3").filter(ranOn::contains).forEach(node -> tasks.add(task("db", node)));
+        watcher().polled(poll(SwarmState.HAS_LEADER, drained));
+        answering.retainAll(Set.of(answers));
+        // Also after a restart of the agent.
+        Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD);
+        assertThat(String.join("", DataRisk.remedies(outage.dataRisks()))).containsPattern(advice);
+    }
 }
