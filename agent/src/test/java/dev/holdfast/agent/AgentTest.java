@@ -344,6 +344,25 @@ class AgentTest {
     }
 
     @Test
+    void aHookThatForcesStopsRunningWhenAnOperatorTurnsHealingOn() throws Exception {
+        Path ran = folder.resolve("ran");
+        Files.writeString(file, read(file) + """
+                holdfast.swarm { enabled = true, docker-host = "unix:///no/engine", heal.policy = observe }
+                holdfast.vrrp.instances.VI_1.notify.master = ["/bin/sh -c 'echo >> %s; exit; docker swarm init --force-new-cluster'"]
+                """.formatted(ran));
+        agent.reload();
+        engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
+        await().until(() -> read(ran).equals("\n"));
+
+        new ControlClient(folder.resolve("run")).ask("heal-policy", Map.of("policy", "guarded"));
+        engine.get().enter("VI_1", VrrpState.BACKUP, TransitionReason.MASTER_DOWN);
+        engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
+
+        await().until(() -> ask().toString().contains("[script-not-run]"));
+        assertThat(read(ran)).isEqualTo("\n");
+    }
+
+    @Test
     void twoAgentsThatWatchTheSwarmDoNotShareAStateDir() throws Exception {
         Files.writeString(file, Files.readString(file).replace("swarm.enabled = false", """
                 swarm.docker-host = "unix://%s\"""".formatted(

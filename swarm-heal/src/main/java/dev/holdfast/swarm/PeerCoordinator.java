@@ -100,6 +100,11 @@ final class PeerCoordinator {
      * @param observes whether this host would not heal either; then any other MASTER is enough
      */
     boolean canLeaveHealingToOthers(boolean master, boolean observes) {
+        SwarmHealer.Poll poll = engine.latest();
+        if (poll != null && !poll.everInSwarm()) {
+            // It has no Swarm of its own to compare with.
+            return heardWithin(PRESENCE_WINDOW).stream().anyMatch(report -> report.state() == SwarmState.HAS_LEADER);
+        }
         return anyAgent(report -> report.state() == SwarmState.HAS_LEADER
                 || (!master && (observes ? report.master() : report.mayHeal()) && report.runsWithoutLeader()));
     }

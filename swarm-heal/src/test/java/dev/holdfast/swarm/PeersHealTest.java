@@ -318,6 +318,16 @@ class PeersHealTest {
     }
 
     @Test
+    void aHostThatWasNeverInASwarmHearsOfTheOthersLeader() {
+        Agents agents = new Agents(stateDir, 3, HealMode.GUARDED);
+        agents.allShow(Swarms.hasLeader(3, 3));
+        agents.shows(3, Swarms.inactive());
+        agents.runSeconds(30);
+        assertThat(agents.rig(3).healer.latest().everInSwarm()).isFalse();
+        assertThat(agents.rig(3).healer.canLeaveHealingToOthers()).isTrue();
+    }
+
+    @Test
     void aHostNeedNotBeMasterWhileAnotherIsOrSeesALeader() {
         Agents agents = agents(5, HealMode.GUARDED);
         BooleanSupplier first = agents.rig(1).healer::canLeaveHealingToOthers;

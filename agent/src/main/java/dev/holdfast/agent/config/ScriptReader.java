@@ -63,6 +63,9 @@ final class ScriptReader {
     /** Their call says all. Reading {@code service} would lead to every init script of the host. */
     private static final Pattern NOT_READ = Pattern.compile(".*(bin/service|bin/invoke-rc\\.d|init\\.d/keepalived)");
 
+    /** A check is read before each run, and a monitoring plug-in has thousands of lines. */
+    private static final Pattern WORTH_READING = Pattern.compile("(?i)/\\w|\\.sh\\b|force|eepalive");
+
     /** What a step's words are. */
     enum Kind {
         /** A command of the shell. */
@@ -157,6 +160,9 @@ final class ScriptReader {
     }
 
     private void otherLine(String place, String line) {
+        if (!WORTH_READING.matcher(line).find()) {
+            return;
+        }
         step(
                 place,
                 Kind.OTHER,

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.notify;
 
+import dev.holdfast.agent.config.Command;
 import dev.holdfast.agent.config.NotifyConfig;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,10 +13,15 @@ public final class HookCounters {
     private final Map<String, Long> failed = new ConcurrentHashMap<>();
     private final Map<String, Long> dropped = new ConcurrentHashMap<>();
 
-    private record Key(String instance, Path program) {
+    /** By the whole command, because several hooks may have the same interpreter. */
+    private record Key(String instance, Command command) {
+        Path program() {
+            return command.program();
+        }
+
         /** Whether the program is this hook, or is in this hook directory. */
         boolean belongsTo(Path hook) {
-            return hook.equals(program) || hook.equals(program.getParent());
+            return hook.equals(program()) || hook.equals(program().getParent());
         }
     }
 
@@ -23,14 +29,15 @@ public final class HookCounters {
 
     HookCounters() {}
 
-    void succeeded(String instance, Path program) {
+    void succeeded(String instance, Command command) {
         succeeded.merge(instance, 1L, Long::sum);
-        failing.remove(new Key(instance, program));
+        failing.remove(new Key(instance, command));
     }
 
-    void failed(String instance, Path program, String why) {
+    void failed(String instance, Command command, String why) {
         failed.merge(instance, 1L, Long::sum);
-        failing.put(new Key(instance, program), new Totals.Failing(instance, "hook " + program + " for " + why));
+        failing.put(
+                new Key(instance, command), new Totals.Failing(instance, "hook " + command.program() + " for " + why));
     }
 
     void dropped(String instance) {
@@ -50,7 +57,8 @@ public final class HookCounters {
         failing.keySet()
                 .removeIf(key -> hooks.getOrDefault(key.instance(), NotifyConfig.NONE)
                         .all()
-                        .noneMatch(hook -> key.belongsTo(hook.command().program())));
+                        .noneMatch(hook -> key.command().equals(hook.command())
+                                || hook.command().program().equals(key.program().getParent())));
         return new Totals(
                 Map.copyOf(succeeded), Map.copyOf(failed), Map.copyOf(dropped), List.copyOf(failing.values()));
     }

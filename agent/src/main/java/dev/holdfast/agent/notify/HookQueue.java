@@ -107,7 +107,7 @@ final class HookQueue {
         } catch (InterruptedException e) {
             // The agent is stopping, or the queue is full and this hook is the oldest.
         } catch (RuntimeException | Error e) {
-            counters.failed(subject, hook.command().program(), event.state() + " failed: " + e);
+            counters.failed(subject, hook.command(), event.state() + " failed: " + e);
             LOG.error("({}) hook {} for {} failed", subject, hook.command().program(), event.state(), e);
         } finally {
             progress.begun().countDown();
@@ -157,7 +157,7 @@ final class HookQueue {
             return;
         }
         List<String> hookArguments = command.argv().subList(1, command.argv().size());
-        for (Path program : programs(command.program())) {
+        for (Path program : programs(command)) {
             runOne(
                     event,
                     hook,
@@ -167,13 +167,14 @@ final class HookQueue {
         }
     }
 
-    private List<Path> programs(Path directory) {
+    private List<Path> programs(Command command) {
+        Path directory = command.program();
         try {
             List<Path> programs = Hook.programsIn(directory);
             counters.forgetRemovedPrograms(subject, directory, programs);
             return programs;
         } catch (IOException | UncheckedIOException e) {
-            counters.failed(subject, directory, "each state failed: the directory can't be listed: " + e);
+            counters.failed(subject, command, "each state failed: the directory can't be listed: " + e);
             LOG.warn("({}) the hooks in {} can't be listed: {}", subject, directory, e.toString());
             return List.of();
         }
@@ -203,10 +204,10 @@ final class HookQueue {
                     String.join(" | ", result.errors()));
         }
         if (!result.success()) {
-            counters.failed(subject, command.program(), event.state() + " failed: " + result.explain());
+            counters.failed(subject, command, event.state() + " failed: " + result.explain());
             LOG.warn("({}) hook {} for {} failed: {}", subject, command.program(), event.state(), result.explain());
         } else {
-            counters.succeeded(subject, command.program());
+            counters.succeeded(subject, command);
             LOG.debug("({}) hook {} for {} ran", subject, command.program(), event.state());
         }
     }

@@ -125,6 +125,17 @@ class InitCommandTest {
     }
 
     @Test
+    void aLoadBalancerThatWouldStopIsNamed() throws Exception {
+        Path keepalived =
+                Files.writeString(folder.resolve("keepalived.conf"), KEEPALIVED + "virtual_server 10.0.0.70 80 {\n}\n");
+
+        assertThat(init(new Typist(""), keepalived, folder.resolve("holdfast.conf")))
+                .isEqualTo(ExitCode.DONE);
+
+        assertThat(out.toString()).contains("keepalived also balances load");
+    }
+
+    @Test
     void keepalivedComesBackIfHoldfastDoesNotStart() throws Exception {
         List<String> calls = new ArrayList<>();
         Output output = new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NONE);
