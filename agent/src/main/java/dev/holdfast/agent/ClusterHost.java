@@ -71,7 +71,7 @@ final class ClusterHost implements PeerMessenger.ThisHost {
 
     /** Gives the engine a configuration, completed from the secret and the member list. */
     synchronized void apply(HoldfastConfig next, Duration timeout) {
-        MemberList list = next.peers().isOn() ? membership.list() : MemberList.EMPTY;
+        MemberList list = next.peers().isOn() ? membership.listFor(next.peers().secrets()) : MemberList.EMPTY;
         EngineSpec spec = next.peers().isOn()
                 ? ClusterAdverts.engineSpec(next, list)
                 : next.vrrp().engineSpec();

@@ -87,7 +87,7 @@ class JoinTest {
 
     private static void assertStrangerLoses(AgentProcess master, Mode mode, Lab lab) {
         Host stranger = lab.host("x");
-        Keepalived keepalived = Keepalived.start(stranger, Router.of(mode, 255).keepalived(stranger));
+        Keepalived keepalived = Keepalived.start(stranger, Router.of(mode, 254).keepalived(stranger).replaceFirst("virtual_router_id \\d+", "virtual_router_id " + master.status().at("/instances/0/vrid")));
         Await.until(
                 "the stranger's adverts",
                 SOON,

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.peers;
 
+import java.util.HexFormat;
+import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.peer.PeerRefusal;
@@ -36,7 +38,8 @@ public final class Membership {
     /** The list that each connected agent sent last. */
     private final Map<String, MemberList> heard = new HashMap<>();
 
-    private volatile @Nullable MemberList list;
+    private volatile MemberList list = MemberList.EMPTY;
+private @Nullable String cluster;
     private boolean saved = true;
     private Surroundings around = new Surroundings("", Set.of(), Set.of(), Set.of());
 
@@ -58,16 +61,37 @@ public final class Membership {
 
     /** {@return the current list} */
     public MemberList list() {
-        MemberList known = list;
-        return known == null ? load() : known;
-    }
+        return list; }
 
-    private synchronized MemberList load() {
-        if (list == null) {
-            list = Objects.requireNonNullElse(folder.get().loadOrNull(FILE, MemberList.class), MemberList.EMPTY);
-        }
-        return list;
-    }
+/** @param cluster identifies the secret that the list belongs to */
+record Saved(String cluster, MemberList list) {}
+
+/** {@return the list, if it belongs to one of these secrets} A host must not carry it into another cluster. */
+public synchronized MemberList listFor(List<ClusterSecret> secrets) {
+if (cluster == null) {
+Saved read = Objects.requireNonNullElse(folder.get().loadOrNull(FILE, Saved.class), new Saved("", MemberList.EMPTY));
+cluster = read.cluster();
+list = read.list();
+}
+return secrets.stream().map(Membership::clusterOf).anyMatch(cluster::equals) ? list : MemberList.EMPTY;
+}
+
+/** Call it while the channel is closed, before it opens with these secrets. */
+synchronized void open(List<ClusterSecret> secrets) {
+MemberList kept = listFor(secrets);
+if (!kept.equals(list)) {
+LOG.warn("Peers: the secret is new, so the list of members starts anew");
+list.entries().forEach(entry -> keys.unpin(entry.name()));
+}
+list = kept;
+cluster = clusterOf(secrets.getFirst());
+saved = false;
+heard.clear();
+}
+
+private static String clusterOf(ClusterSecret secret) {
+return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
+}
 
     /** Updates this host's entry, and takes the steps that have become safe. */
     synchronized void round(Surroundings now, Member.Details own, MemberList.Signing signing) {
@@ -202,7 +226,7 @@ public final class Membership {
                     "Peers: signed adverts are {}",
                     next.signing() == MemberList.Signing.REQUIRED ? "required" : "sent");
         }
-        saved = folder.get().trySave(FILE, next);
+        saved = folder.get().trySave(FILE, new Saved(Objects.requireNonNullElse(cluster, ""), next));
         list = next;
     }
 }

@@ -200,8 +200,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     this::answer,
                     counters,
                     PeerLimits.DEFAULT);
-            newChannel.start();
-            channel = newChannel;
+            membership.open(current.config().secrets());
+channel = newChannel;
+// A host that joins must find this one in the list.
+round(current);
+newChannel.start();
             fault = "";
         } catch (GeneralSecurityException e) {
             fault = "the channel can't be opened: " + e.getMessage();
@@ -240,24 +243,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         Endpoint inSwarm = Endpoint.parse(own.get().nodeAddress(), port);
         others.remove(inSwarm == null ? null : inSwarm.address());
         Set<InetAddress> routers = new HashSet<>(host.masters());
-        routers.addAll(current.unicastPeers());
-        routers.removeAll(localAddresses);
-        routers.removeAll(current.virtualAddresses());
-        others.addAll(routers);
-        membership.round(
-                new Membership.Surroundings(
-                        current.node(),
-                        states.stream()
-                                .filter(PeerState::connected)
-                                .map(PeerState::name)
-                                .filter(Objects::nonNull)
-                                .collect(Collectors.toSet()),
-                        routers,
-                        current.config().seeds().stream()
-                                .map(InetSocketAddress::getAddress)
-                                .collect(Collectors.toSet())),
-                host.follow(membership.list()),
-                ClusterAdverts.signing(current.config(), membership.list()));
+routers.addAll(current.unicastPeers());
+routers.removeAll(localAddresses);
+routers.removeAll(current.virtualAddresses());
+others.addAll(routers);
+updateMembers(current, connectedNames(states), routers);
         ConfiguredPeers next = ConfiguredPeers.of(
                 current.config(),
                 current.node(),
@@ -265,20 +255,25 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 others,
                 isLocal.or(address -> address.equals(translatedAddress)));
         configuredPeers = next;
-        membership.list().entries().stream()
-                .filter(entry -> !entry.present())
-                .forEach(entry -> reports.forget(entry.name()));
+        
         open.connect(next.all());
-        states.stream()
-                .filter(PeerState::connected)
-                .map(PeerState::name)
-                .filter(Objects::nonNull)
-                .distinct()
+        connectedNames(states).stream()
                 .filter(reportsInFlight::add)
                 .forEach(name -> Thread.startVirtualThread(() -> sendReport(name)));
     }
 
-    private void sendReport(String name) {
+    private static Set<String> connectedNames(List<PeerState> states) {
+return states.stream().filter(PeerState::connected).map(PeerState::name).filter(Objects::nonNull).collect(Collectors.toSet());
+}
+
+private void updateMembers(Settings current, Set<String> connected, Set<InetAddress> routers) {
+Set<InetAddress> seeds = current.config().seeds().stream().map(InetSocketAddress::getAddress).collect(Collectors.toSet());
+MemberList before = membership.list();
+membership.round(new Membership.Surroundings(current.node(), connected, routers, seeds), host.follow(before), ClusterAdverts.signing(current.config(), before));
+before.entries().stream().filter(entry -> !entry.present()).map(Member::name).forEach(reports::forget);
+}
+
+private void sendReport(String name) {
         try {
             var _ = ask(name, new PeerRequest.Report(own.get()), REPORT_TIMEOUT);
             if (!membership.isKnownTo(name)
@@ -556,11 +551,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             return;
         }
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            open.peers().stream()
-                    .filter(PeerState::connected)
-                    .map(PeerState::name)
-                    .filter(Objects::nonNull)
-                    .distinct()
+            connectedNames(open.peers())
                     .forEach(name -> threads.execute(() -> ask(name, announcement, GOODBYE_TIMEOUT)));
         }
     }

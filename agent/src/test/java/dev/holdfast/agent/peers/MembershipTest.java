@@ -1,0 +1,72 @@
+package dev.holdfast.agent.peers;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.swarm.host.StateFolder;
+import org.junit.jupiter.api.io.TempDir;
+import java.util.Set;
+import dev.holdfast.swarm.peer.MemberList;
+import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.peer.Member;
+import java.nio.file.Path;
+import dev.holdfast.peer.PinnedAgentKeys;
+import java.net.InetAddress;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+class MembershipTest {
+    private static final ClusterSecret OLD = ClusterSecret.random();
+    private static final ClusterSecret NEW = ClusterSecret.random();
+    private static final InetAddress THIRD = InetAddress.ofLiteral("10.0.0.3");
+
+    @TempDir Path state;
+
+    private Membership started(ClusterSecret... secrets) {
+        Membership members = new Membership(() -> StateFolder.in(state), new PinnedAgentKeys(null));
+        members.open(List.of(secrets));
+        round(members, Set.of(), Set.of());
+        return members;
+    }
+
+    private static Member.Details at(int host) {
+        return new Member.Details(List.of("10.0.0." + host), 9652, List.of(), 100, false);
+    }
+
+    private static void round(Membership members, Set<String> connected, Set<InetAddress> routers) {
+        members.round(new Membership.Surroundings("a", connected, routers, Set.of()), at(1), MemberList.Signing.OFF);
+    }
+
+    @Test
+    void theListSurvivesARotationButDoesNotEnterAnotherCluster() {
+        MemberList list = started(OLD).merge("b", MemberList.EMPTY.join("b", at(2)).atLeast(MemberList.Signing.REQUIRED));
+        assertThat(started(NEW, OLD).list()).isEqualTo(list);
+        assertThat(started(NEW).list()).isEqualTo(list);
+        assertThat(started(OLD).list()).isEqualTo(MemberList.EMPTY.join("a", at(1)));
+    }
+
+    @Test
+    void aRouterThatIsNoMemberHoldsUpSigningAndTheFirstListUntilItIsForgotten() throws ControlException {
+        Membership members = started(OLD);
+        members.merge("b", members.list().join("b", at(2)));
+        assertThatThrownBy(members::sign).hasMessageStartingWith("host-silent: b");
+        round(members, Set.of("b"), Set.of(THIRD));
+        assertThatThrownBy(members::sign).hasMessageStartingWith("not-joined: 10.0.0.3");
+        assertThat(members.electorate()).isEmpty();
+
+        members.forget("10.0.0.3", false);
+        members.sign();
+        assertThat(members.list().signing()).isEqualTo(MemberList.Signing.STARTED);
+    }
+
+    @Test
+    void aMinorityCountsItsShorterListOnlyByForce() throws ControlException {
+        Membership members = started(OLD);
+        members.merge("b", members.list().join("b", at(2)).join("c", at(3)).confirm());
+        assertThatThrownBy(() -> members.forget("x", false)).hasMessageStartingWith("unknown-host");
+        assertThatThrownBy(() -> members.forget("a", true)).hasMessageStartingWith("host-runs");
+        assertThat(members.forget("10.0.0.3", false)).isFalse();
+        assertThat(started(OLD).electorate()).isEmpty();
+        assertThat(members.forget("c", true)).isTrue();
+        assertThat(started(OLD).electorate()).isPresent();
+    }
+}
