@@ -34,6 +34,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.peer.MemberList;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -136,7 +137,7 @@ public final class Agent {
         this.runDir = runDir;
         this.stateDir = stateDir;
         this.probes = new FirewallProbes(() -> this.config, swarmPolls::latest);
-        this.views = new StatusViews(this::status, () -> this.config, swarmPolls, this::otherAgents);
+        this.views = new StatusViews(this::status, () -> this.config, swarmPolls, this::otherAgents, this::members);
         this.statusFeed = new StatusPageFeed(views);
         this.streams = new ServerSentEvents(statusFeed);
         this.pages = new Lazy<>(() -> new HttpPages(views, statusFeed, () -> this.config, () -> applied));
@@ -514,6 +515,10 @@ public final class Agent {
     /** Sets the listener for possible role changes. It may run on the event loop, so it must not block. */
     void setChangeListener(Runnable listener) {
         changeListener = listener;
+    }
+
+    private MemberList members() {
+        return cluster.membership().list();
     }
 
     private Peers otherAgents() {

@@ -64,6 +64,7 @@ final class ControlCommands {
                                 peers.membership()
                                         .forget(
                                                 request.path("host").asText(),
+                                                config.get().vrrp().nodes(),
                                                 request.path("force").asBoolean()))
                         .put("fixed", !config.get().peers().agents().isEmpty()));
         commands.put("sign", _ -> {

@@ -10,6 +10,7 @@ import dev.holdfast.agent.status.StatusJson;
 import dev.holdfast.agent.text.Printable;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.peer.MemberList;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -30,6 +31,7 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     private final Supplier<Optional<AgentStatus>> snapshots;
     private final Supplier<HoldfastConfig> config;
     private final LatestSwarmSnapshot swarmPolls;
+    private final Supplier<MemberList> members;
     private final ClusterStatusCollector collector;
     private final WhatIfFacts facts = new WhatIfFacts();
     private final Thread refresher = Thread.ofVirtual().name("whatif-facts").unstarted(this::refreshFacts);
@@ -39,7 +41,9 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
             Supplier<Optional<AgentStatus>> snapshots,
             Supplier<HoldfastConfig> config,
             LatestSwarmSnapshot swarmPolls,
-            Supplier<Peers> peers) {
+            Supplier<Peers> peers,
+            Supplier<MemberList> members) {
+        this.members = members;
         this.snapshots = snapshots;
         this.config = config;
         this.swarmPolls = swarmPolls;
@@ -73,12 +77,13 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
                 .map(status -> ClusterProblems.addTo(collector.gather(json(status), others(status)), Instant.now()));
     }
 
-    /** The known agents, and the hosts that only the priorities name. */
+    /** The known agents, and the hosts that only the priorities name and that nobody has forgotten. */
     private List<PeersStatus.Peer> others(AgentStatus status) {
         List<PeersStatus.Peer> known = status.peers().peers();
         Stream<PeersStatus.Peer> unknown = config.get().vrrp().nodes().stream()
                 .filter(name -> status.peers().on()
                         && !name.equals(status.node())
+                        && members.get().entry(name).isEmpty()
                         && known.stream().map(PeersStatus.Peer::name).noneMatch(name::equals))
                 .sorted()
                 .map(name -> new PeersStatus.Peer(name, "", false, false, Optional.empty(), false, "", "never heard"));

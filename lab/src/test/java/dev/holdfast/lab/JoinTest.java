@@ -87,7 +87,7 @@ class JoinTest {
 
     private static void assertStrangerLoses(AgentProcess master, Mode mode, Lab lab) {
         Host stranger = lab.host("x");
-        Keepalived keepalived = Keepalived.start(stranger, Router.of(mode, 254).keepalived(stranger).replaceFirst("virtual_router_id \\d+", "virtual_router_id " + master.status().at("/instances/0/vrid")));
+        Keepalived keepalived = Keepalived.start(stranger, Router.of(mode, 254).keepalived(stranger));
         Await.until(
                 "the stranger's adverts",
                 SOON,
@@ -138,7 +138,7 @@ class JoinTest {
     void withUnicastAHostIsAddedReinstalledAndRemovedByOneCommand(Lab lab) {
         Host first = lab.host("a");
         Host third = lab.host("c");
-        AgentProcess a = init(first, "--node a --peers " + first.address(), lab);
+        AgentProcess a = init(first, "--node a --nodes a,b,c,never --peers " + first.address(), lab);
         String token = a.command("token");
         AgentProcess b = joined(lab.host("b"), first.address(), token);
         awaitCluster(a, b);
@@ -164,6 +164,19 @@ class JoinTest {
         a.restart();
         awaitCluster(a, b, c);
         lab.awaitSoleHolder(first, Router.VIP, SOON);
+
+        // The first host's priorities still name both.
+        c.terminate();
+        a.command("forget", "never");
+        Await.until(
+                "c to be forgotten",
+                SOON,
+                () -> b.tryCommand("forget", third.address()).exit() == 0);
+        Await.untilEqual(
+                "the hosts in a's status",
+                SOON,
+                () -> a.cluster().path("agents").size(),
+                2);
     }
 
     @ParameterizedTest

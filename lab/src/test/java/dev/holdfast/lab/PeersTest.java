@@ -116,7 +116,7 @@ class PeersTest {
                 () -> agentA.metric("holdfast_peers_refused_total", "reason", "key-changed") > 0);
         assertThat(agentC.metric("holdfast_peers_connected")).isZero();
         assertThat(agentC.command("status", "localhost")).contains("key-changed");
-        assertThat(agentA.log()).contains("remove " + a.folder().resolve("state/agent-keys/b.pub"));
+        assertThat(agentA.log()).contains("if b was reinstalled, run holdfast join there");
         agentB.restart();
         awaitConnected(agentA, 1);
         awaitConnected(agentB, 1);

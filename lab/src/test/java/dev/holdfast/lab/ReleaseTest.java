@@ -102,7 +102,12 @@ class ReleaseTest {
             assertThat(on(host, "apt-get update -o Dir::Etc::SourceList=- 2>&1"))
                     .contains(URL)
                     .doesNotContain("W: ");
-            on(host, "holdfast init --vip " + Router.VIP);
+            on(
+                    host,
+                    host.equals(first)
+                            ? "holdfast init --vip " + Router.VIP
+                            : "echo " + on(first, "holdfast token").strip() + " | holdfast join --token-file - "
+                                    + Router.VIP);
             assertThat(host.run("holdfast", "doctor").out()).contains("[agent-not-running]");
             on(host, "systemctl start holdfast");
             lab.awaitSoleHolder(first.host(), Router.VIP, SOON);

@@ -102,7 +102,7 @@ class PinnedAgentKeysTest {
         assertThat(a.channel().peers())
                 .singleElement()
                 .satisfies(peer -> assertThat(peer.detail())
-                        .isEqualTo("it claims to be b; if that host was reinstalled, remove " + file + " on this one"));
+                        .isEqualTo("it claims to be b; if b was reinstalled, run holdfast join there"));
         Files.delete(file);
         Rig.awaitConnected(a, "b");
         assertThat(file).exists();

@@ -24,7 +24,7 @@ public final class JoinClient implements AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(20);
 
     /** An agent that was just started may not listen yet. */
-    private static final Duration START_TIME = Duration.ofSeconds(5);
+    private static final Duration START_TIME = Duration.ofSeconds(8);
 
     private final PeerChannel channel;
     private final InetSocketAddress address;

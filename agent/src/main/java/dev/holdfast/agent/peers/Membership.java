@@ -1,9 +1,8 @@
 package dev.holdfast.agent.peers;
 
-import java.util.HexFormat;
-import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.swarm.cluster.Endpoint;
@@ -16,6 +15,7 @@ import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,7 +39,7 @@ public final class Membership {
     private final Map<String, MemberList> heard = new HashMap<>();
 
     private volatile MemberList list = MemberList.EMPTY;
-private @Nullable String cluster;
+    private @Nullable String cluster;
     private boolean saved = true;
     private Surroundings around = new Surroundings("", Set.of(), Set.of(), Set.of());
 
@@ -61,37 +61,39 @@ private @Nullable String cluster;
 
     /** {@return the current list} */
     public MemberList list() {
-        return list; }
+        return list;
+    }
 
-/** @param cluster identifies the secret that the list belongs to */
-record Saved(String cluster, MemberList list) {}
+    /** @param cluster identifies the secret that the list belongs to */
+    record Saved(String cluster, MemberList list) {}
 
-/** {@return the list, if it belongs to one of these secrets} A host must not carry it into another cluster. */
-public synchronized MemberList listFor(List<ClusterSecret> secrets) {
-if (cluster == null) {
-Saved read = Objects.requireNonNullElse(folder.get().loadOrNull(FILE, Saved.class), new Saved("", MemberList.EMPTY));
-cluster = read.cluster();
-list = read.list();
-}
-return secrets.stream().map(Membership::clusterOf).anyMatch(cluster::equals) ? list : MemberList.EMPTY;
-}
+    /** {@return the list, if it belongs to one of these secrets} A host must not carry it into another cluster. */
+    public synchronized MemberList listFor(List<ClusterSecret> secrets) {
+        if (cluster == null) {
+            Saved read = Objects.requireNonNullElse(
+                    folder.get().loadOrNull(FILE, Saved.class), new Saved("", MemberList.EMPTY));
+            cluster = read.cluster();
+            list = read.list();
+        }
+        return secrets.stream().map(Membership::clusterOf).anyMatch(cluster::equals) ? list : MemberList.EMPTY;
+    }
 
-/** Call it while the channel is closed, before it opens with these secrets. */
-synchronized void open(List<ClusterSecret> secrets) {
-MemberList kept = listFor(secrets);
-if (!kept.equals(list)) {
-LOG.warn("Peers: the secret is new, so the list of members starts anew");
-list.entries().forEach(entry -> keys.unpin(entry.name()));
-}
-list = kept;
-cluster = clusterOf(secrets.getFirst());
-saved = false;
-heard.clear();
-}
+    /** Call it while the channel is closed, before it opens with these secrets. */
+    synchronized void open(List<ClusterSecret> secrets) {
+        MemberList kept = listFor(secrets);
+        if (!kept.equals(list)) {
+            LOG.warn("Peers: the secret is new, so the list of members starts anew");
+            list.entries().forEach(entry -> keys.unpin(entry.name()));
+        }
+        list = kept;
+        cluster = clusterOf(secrets.getFirst());
+        saved = false;
+        heard.clear();
+    }
 
-private static String clusterOf(ClusterSecret secret) {
-return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
-}
+    private static String clusterOf(ClusterSecret secret) {
+        return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
+    }
 
     /** Updates this host's entry, and takes the steps that have become safe. */
     synchronized void round(Surroundings now, Member.Details own, MemberList.Signing signing) {
@@ -148,11 +150,12 @@ return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
      * Removes a host that is gone.
      *
      * @param host its name or address
+     * @param named the hosts that the priorities name
      * @param force confirms the list without a majority
      * @return whether the agents that run are enough to confirm it
      * @throws ControlException if it is unknown, or still runs
      */
-    public synchronized boolean forget(String host, boolean force) throws ControlException {
+    public synchronized boolean forget(String host, Set<String> named, boolean force) throws ControlException {
         Endpoint endpoint = Endpoint.parse(host, PeersConfig.PORT);
         InetAddress address = endpoint == null ? null : endpoint.address();
         MemberList next = list();
@@ -164,6 +167,9 @@ return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
             next = next.join(
                     text.replaceAll("[:%]", "-"),
                     new Member.Details(List.of(text), PeersConfig.PORT, List.of(), 0, false));
+        }
+        if (named.contains(host) && next.entry(host).isEmpty()) {
+            next = next.join(host, new Member.Details(List.of(), PeersConfig.PORT, List.of(), 0, false));
         }
         String name = next.entries().stream()
                 .filter(entry -> entry.name().equals(host)

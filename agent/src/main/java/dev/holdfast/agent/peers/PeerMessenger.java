@@ -201,10 +201,10 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     counters,
                     PeerLimits.DEFAULT);
             membership.open(current.config().secrets());
-channel = newChannel;
-// A host that joins must find this one in the list.
-round(current);
-newChannel.start();
+            channel = newChannel;
+            // A host that joins must find this one in the list.
+            round(current);
+            newChannel.start();
             fault = "";
         } catch (GeneralSecurityException e) {
             fault = "the channel can't be opened: " + e.getMessage();
@@ -243,11 +243,11 @@ newChannel.start();
         Endpoint inSwarm = Endpoint.parse(own.get().nodeAddress(), port);
         others.remove(inSwarm == null ? null : inSwarm.address());
         Set<InetAddress> routers = new HashSet<>(host.masters());
-routers.addAll(current.unicastPeers());
-routers.removeAll(localAddresses);
-routers.removeAll(current.virtualAddresses());
-others.addAll(routers);
-updateMembers(current, connectedNames(states), routers);
+        routers.addAll(current.unicastPeers());
+        routers.removeAll(localAddresses);
+        routers.removeAll(current.virtualAddresses());
+        others.addAll(routers);
+        updateMembers(current, connectedNames(states), routers);
         ConfiguredPeers next = ConfiguredPeers.of(
                 current.config(),
                 current.node(),
@@ -255,7 +255,7 @@ updateMembers(current, connectedNames(states), routers);
                 others,
                 isLocal.or(address -> address.equals(translatedAddress)));
         configuredPeers = next;
-        
+
         open.connect(next.all());
         connectedNames(states).stream()
                 .filter(reportsInFlight::add)
@@ -263,17 +263,29 @@ updateMembers(current, connectedNames(states), routers);
     }
 
     private static Set<String> connectedNames(List<PeerState> states) {
-return states.stream().filter(PeerState::connected).map(PeerState::name).filter(Objects::nonNull).collect(Collectors.toSet());
-}
+        return states.stream()
+                .filter(PeerState::connected)
+                .map(PeerState::name)
+                .filter(Objects::nonNull)
+                .collect(Collectors.toSet());
+    }
 
-private void updateMembers(Settings current, Set<String> connected, Set<InetAddress> routers) {
-Set<InetAddress> seeds = current.config().seeds().stream().map(InetSocketAddress::getAddress).collect(Collectors.toSet());
-MemberList before = membership.list();
-membership.round(new Membership.Surroundings(current.node(), connected, routers, seeds), host.follow(before), ClusterAdverts.signing(current.config(), before));
-before.entries().stream().filter(entry -> !entry.present()).map(Member::name).forEach(reports::forget);
-}
+    private void updateMembers(Settings current, Set<String> connected, Set<InetAddress> routers) {
+        Set<InetAddress> seeds = current.config().seeds().stream()
+                .map(InetSocketAddress::getAddress)
+                .collect(Collectors.toSet());
+        MemberList before = membership.list();
+        membership.round(
+                new Membership.Surroundings(current.node(), connected, routers, seeds),
+                host.follow(before),
+                ClusterAdverts.signing(current.config(), before));
+        before.entries().stream()
+                .filter(entry -> !entry.present())
+                .map(Member::name)
+                .forEach(reports::forget);
+    }
 
-private void sendReport(String name) {
+    private void sendReport(String name) {
         try {
             var _ = ask(name, new PeerRequest.Report(own.get()), REPORT_TIMEOUT);
             if (!membership.isKnownTo(name)

@@ -1,24 +1,26 @@
 package dev.holdfast.agent.init;
 
-import java.util.Optional;
-import org.junit.jupiter.params.provider.CsvSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.SharedSettings;
 import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.vrrp.engine.host.InterfaceInfo;
-import dev.holdfast.vrrp.engine.spec.Transport;
-import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.fsm.VrrpState;
-import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.swarm.peer.Member;
 import dev.holdfast.swarm.peer.MemberList;
-import org.junit.jupiter.params.ParameterizedTest;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.wire.Authentication;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import dev.holdfast.vrrp.engine.spec.VipAddress;
+import java.util.Optional;
 import org.junit.jupiter.api.io.TempDir;
-import dev.holdfast.vrrp.wire.Authentication;
-import dev.holdfast.swarm.peer.Member;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 class JoinPlanTest {
     private static final MemberList MEMBERS = MemberList.EMPTY
             .join("a", new Member.Details(List.of("10.0.0.1"), 9652, List.of(7), 200, true))
@@ -26,18 +28,27 @@ class JoinPlanTest {
 
     private static JoinPlan plan(String address) {
         InterfaceInfo card = new InterfaceInfo(2, "enp1s0", true, true, List.of(VipAddress.parse(address + "/24")));
-        return new JoinPlan(MEMBERS, List.of("a"), new HostSurvey("x", List.of(card), Optional.empty(), List.of(), List.of()));
+        return new JoinPlan(
+                MEMBERS, List.of("a"), new HostSurvey("x", List.of(card), Optional.empty(), List.of(), List.of()));
     }
 
     @ParameterizedTest
-    @CsvSource({"10.0.0.3, c, false, c", "10.0.0.3, a, false, a-2", "10.0.0.3, b, false, b-2", "10.0.0.3, b, true, b", "10.9.0.2, b, false, b"})
-    void anotherHostsNameIsTakenOnlyOnRequest(String address, String wanted, boolean exact, String name) throws Exception {
+    @CsvSource({
+        "10.0.0.3, c, false, c",
+        "10.0.0.3, a, false, a-2",
+        "10.0.0.3, b, false, b-2",
+        "10.0.0.3, b, true, b",
+        "10.9.0.2, b, false, b"
+    })
+    void anotherHostsNameIsTakenOnlyOnRequest(String address, String wanted, boolean exact, String name)
+            throws Exception {
         assertThat(plan(address).name(wanted, exact)).isEqualTo(name);
     }
 
     @ParameterizedTest
     @CsvSource({"c.lan, 120", "d, 110"})
-    void sharedSettingsAreCopiedAndThoseOfOneHostAreNot(String name, int priority, @TempDir Path folder) throws Exception {
+    void sharedSettingsAreCopiedAndThoseOfOneHostAreNot(String name, int priority, @TempDir Path folder)
+            throws Exception {
         Files.writeString(folder.resolve("more.conf"), "holdfast.swarm.heal.policy = quorum");
         Path file = Files.writeString(folder.resolve("holdfast.conf"), """
                 include "more.conf"
@@ -56,7 +67,9 @@ class JoinPlanTest {
         String sent = SharedSettings.read(file).text();
         assertThat(sent).doesNotContain("/only/on", "node", "10.0.0.1");
 
-        HoldfastConfig own = plan("10.0.0.3").settings(SharedSettings.parse(sent), name, Optional.empty(), Optional.empty()).load();
+        HoldfastConfig own = plan("10.0.0.3")
+                .settings(SharedSettings.parse(sent), name, Optional.empty(), Optional.empty())
+                .load();
         InstanceSpec spec = own.vrrp().specs().getFirst();
         assertThat(own.swarm().heal().mode()).isEqualTo(HealMode.QUORUM);
         assertThat(own.peers().listen().getPort()).isEqualTo(9000);
@@ -65,7 +78,8 @@ class JoinPlanTest {
         assertThat(spec.initialState()).isEqualTo(VrrpState.BACKUP);
         assertThat(spec.advertInterval()).hasSeconds(2);
         assertThat(spec.authentication()).isEqualTo(new Authentication.Pass("007=x"));
-        assertThat(((Transport.Unicast) spec.transport()).peers()).extracting(peer -> peer.address() + " " + peer.minHopLimit())
+        assertThat(((Transport.Unicast) spec.transport()).peers())
+                .extracting(peer -> peer.address() + " " + peer.minHopLimit())
                 .containsExactly("10.0.0.9 250", "10.0.0.1 250", "10.0.0.2 250");
     }
 }

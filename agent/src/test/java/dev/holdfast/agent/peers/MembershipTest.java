@@ -1,25 +1,28 @@
 package dev.holdfast.agent.peers;
 
-import java.util.List;
-import org.junit.jupiter.api.Test;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.swarm.host.StateFolder;
-import org.junit.jupiter.api.io.TempDir;
-import java.util.Set;
-import dev.holdfast.swarm.peer.MemberList;
-import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.peer.Member;
-import java.nio.file.Path;
-import dev.holdfast.peer.PinnedAgentKeys;
-import java.net.InetAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.peer.PinnedAgentKeys;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.peer.Member;
+import dev.holdfast.swarm.peer.MemberList;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 class MembershipTest {
     private static final ClusterSecret OLD = ClusterSecret.random();
     private static final ClusterSecret NEW = ClusterSecret.random();
     private static final InetAddress THIRD = InetAddress.ofLiteral("10.0.0.3");
 
-    @TempDir Path state;
+    @TempDir
+    Path state;
 
     private Membership started(ClusterSecret... secrets) {
         Membership members = new Membership(() -> StateFolder.in(state), new PinnedAgentKeys(null));
@@ -38,7 +41,8 @@ class MembershipTest {
 
     @Test
     void theListSurvivesARotationButDoesNotEnterAnotherCluster() {
-        MemberList list = started(OLD).merge("b", MemberList.EMPTY.join("b", at(2)).atLeast(MemberList.Signing.REQUIRED));
+        MemberList list =
+                started(OLD).merge("b", MemberList.EMPTY.join("b", at(2)).atLeast(MemberList.Signing.REQUIRED));
         assertThat(started(NEW, OLD).list()).isEqualTo(list);
         assertThat(started(NEW).list()).isEqualTo(list);
         assertThat(started(OLD).list()).isEqualTo(MemberList.EMPTY.join("a", at(1)));
@@ -53,7 +57,7 @@ class MembershipTest {
         assertThatThrownBy(members::sign).hasMessageStartingWith("not-joined: 10.0.0.3");
         assertThat(members.electorate()).isEmpty();
 
-        members.forget("10.0.0.3", false);
+        members.forget("10.0.0.3", Set.of(), false);
         members.sign();
         assertThat(members.list().signing()).isEqualTo(MemberList.Signing.STARTED);
     }
@@ -62,11 +66,11 @@ class MembershipTest {
     void aMinorityCountsItsShorterListOnlyByForce() throws ControlException {
         Membership members = started(OLD);
         members.merge("b", members.list().join("b", at(2)).join("c", at(3)).confirm());
-        assertThatThrownBy(() -> members.forget("x", false)).hasMessageStartingWith("unknown-host");
-        assertThatThrownBy(() -> members.forget("a", true)).hasMessageStartingWith("host-runs");
-        assertThat(members.forget("10.0.0.3", false)).isFalse();
+        assertThatThrownBy(() -> members.forget("x", Set.of(), false)).hasMessageStartingWith("unknown-host");
+        assertThatThrownBy(() -> members.forget("a", Set.of(), true)).hasMessageStartingWith("host-runs");
+        assertThat(members.forget("10.0.0.3", Set.of(), false)).isFalse();
         assertThat(started(OLD).electorate()).isEmpty();
-        assertThat(members.forget("c", true)).isTrue();
+        assertThat(members.forget("c", Set.of(), true)).isTrue();
         assertThat(started(OLD).electorate()).isPresent();
     }
 }

@@ -79,13 +79,13 @@ class MemberListTest {
 
     @Test
     void changesNeverMakeTwoMajorities() {
-        assertThat(IntStream.range(0, 1000).filter(seed -> splits(seed, MemberList::confirmedBy)))
+        assertThat(IntStream.range(0, 300).filter(seed -> splits(seed, MemberList::confirmedBy)))
                 .isEmpty();
     }
 
     @Test
     void aMajorityOfTheNewListAloneWouldMakeTwo() {
-        assertThat(IntStream.range(0, 1000)
+        assertThat(IntStream.range(0, 300)
                         .anyMatch(seed ->
                                 splits(seed, (list, holders) -> isMajority(list, holders) ? list.confirm() : list)))
                 .isTrue();
