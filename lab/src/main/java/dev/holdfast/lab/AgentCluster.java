@@ -13,7 +13,7 @@ public final class AgentCluster {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     private final List<AgentProcess> agents = new ArrayList<>();
-private String token = "";
+    private String token = "";
 
     /**
      * Sets a host up, starts its agent, and waits until all agents reach each other. Each host gets a lower priority than the one before.
@@ -25,7 +25,9 @@ private String token = "";
             setUp(host, "init", "--vip", VIP, "--yes");
         } else {
             Host first = agents.getFirst().host();
-            if (token.isEmpty()) { token = first.exec(AgentProcess.executable().toString(), "token", "-c", file(first)); }
+            if (token.isEmpty()) {
+                token = first.exec(AgentProcess.executable().toString(), "token", "-c", file(first));
+            }
             setUp(
                     host,
                     "join",

@@ -134,7 +134,7 @@ record ManagersLost(int managers, int lost) implements Figure {
         AgentCluster joined = new AgentCluster();
         for (Dockerd engine : cluster.managers()) {
             switch (contender) {
-                case HOLDFAST -> joined.add(engine, "");
+                case HOLDFAST -> joined.add(engine, "").awaitSwarmState("HAS_LEADER", SETTLE_LIMIT);
                 case KEEPALIVED ->
                     Keepalived.launch(
                             engine.host(),
