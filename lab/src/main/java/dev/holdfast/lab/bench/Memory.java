@@ -1,14 +1,14 @@
 package dev.holdfast.lab.bench;
 
-import dev.holdfast.lab.Dockerd;
-import dev.holdfast.lab.Host;
+import dev.holdfast.lab.AgentCluster;
+import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.Lab;
-import dev.holdfast.lab.Preflight;
-import dev.holdfast.lab.Swarm;
+import dev.holdfast.lab.SwarmCluster;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Resident memory with one virtual router; Holdfast watches a real Swarm of one manager meanwhile. */
+/** Resident memory with one virtual router. Holdfast is one of three managers, set up by init and join, and was scraped once. */
 record Memory() implements Figure {
     private static final double LIMIT_MEGABYTES = 130;
 
@@ -19,7 +19,7 @@ record Memory() implements Figure {
 
     @Override
     public String title() {
-        return "resident memory, one instance, v2, 1 s adverts, Holdfast watching a Swarm";
+        return "resident memory, one instance, 1 s adverts, Holdfast with a Swarm and the channel";
     }
 
     @Override
@@ -30,23 +30,26 @@ record Memory() implements Figure {
     @Override
     public Map<String, Reading> measure(Contender contender, Plan plan) {
         try (Lab lab = Lab.create("bench")) {
-            Host host = lab.host("node");
-            RouterConfig config = RouterConfig.one(2, 1000, Pair.LOW);
-            String note = plan.memory().toSeconds() + " s after the start";
-            if (contender == Contender.HOLDFAST) {
-                if (Preflight.missingForDocker().isEmpty()) {
-                    Dockerd engine = Dockerd.start(host, lab);
-                    Swarm.ofManagers(List.of(engine));
-                    config = config.watching(engine.url());
-                } else {
-                    config = config.watching("unix:///nonexistent/docker.sock");
-                    note += ", no Docker engine to be had here: it waits for one";
-                }
-            }
-            Running running = contender.launch(host, config);
+            long pid = contender == Contender.HOLDFAST
+                    ? firstOfThreeManagers(lab)
+                    : contender
+                            .launch(lab.host("node"), RouterConfig.one(2, 1000, Pair.LOW))
+                            .process()
+                            .pid();
             Pair.pass(plan.memory());
             return Map.of(
-                    "rss", Reading.of(running.usage().residentBytes() / 1e6).noting(note));
+                    "rss",
+                    Reading.of(Usage.of(pid).residentBytes() / 1e6)
+                            .noting(plan.memory().toSeconds() + " s after the start"));
         }
+    }
+
+    private static long firstOfThreeManagers(Lab lab) {
+        AgentCluster cluster = new AgentCluster();
+        List<AgentProcess> agents = SwarmCluster.start(lab, 3, 0).managers().stream()
+                .map(engine -> cluster.add(engine, ""))
+                .toList();
+        agents.getFirst().awaitSwarmState("HAS_LEADER", Duration.ofMinutes(1));
+        return agents.getFirst().process().pid();
     }
 }

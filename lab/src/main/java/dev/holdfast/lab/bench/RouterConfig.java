@@ -1,7 +1,7 @@
 package dev.holdfast.lab.bench;
 
+import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.Host;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -12,9 +12,9 @@ import java.util.stream.IntStream;
  * @param intervalMillis the advertisement interval; whole seconds in version 2
  * @param priority 1..255
  * @param instances how many virtual routers, 1..255, with the ids 1, 2, ...
- * @param dockerHost the engine whose Swarm Holdfast watches; empty: it watches none. keepalived knows no Swarm
+ * @param clustered whether Holdfast also looks for a Swarm, opens the channel and signs its adverts, as after init
  */
-record RouterConfig(int version, int intervalMillis, int priority, int instances, Optional<String> dockerHost) {
+record RouterConfig(int version, int intervalMillis, int priority, int instances, boolean clustered) {
     /** The virtual address of the first virtual router, in the network of the lab's hosts. */
     static final String VIP = "10.77.0.100";
 
@@ -22,19 +22,19 @@ record RouterConfig(int version, int intervalMillis, int priority, int instances
     static final int OWNER = 255;
 
     static RouterConfig one(int version, int intervalMillis, int priority) {
-        return new RouterConfig(version, intervalMillis, priority, 1, Optional.empty());
+        return new RouterConfig(version, intervalMillis, priority, 1, false);
     }
 
     RouterConfig times(int howMany) {
-        return new RouterConfig(version, intervalMillis, priority, howMany, dockerHost);
+        return new RouterConfig(version, intervalMillis, priority, howMany, clustered);
     }
 
     RouterConfig withPriority(int other) {
-        return new RouterConfig(version, intervalMillis, other, instances, dockerHost);
+        return new RouterConfig(version, intervalMillis, other, instances, clustered);
     }
 
-    RouterConfig watching(String engine) {
-        return new RouterConfig(version, intervalMillis, priority, instances, Optional.of(engine));
+    RouterConfig inCluster() {
+        return new RouterConfig(version, intervalMillis, priority, instances, true);
     }
 
     /** The address of the n-th virtual router with its prefix, n from 1. */
@@ -44,9 +44,6 @@ record RouterConfig(int version, int intervalMillis, int priority, int instances
 
     /** As holdfast.conf. */
     String holdfast(Host host) {
-        String swarm = dockerHost
-                .map(engine -> "enabled = true\n    docker-host = \"" + engine + "\"")
-                .orElse("enabled = false");
         String routers = IntStream.rangeClosed(1, instances)
                 .mapToObj(n -> """
                               VI_%d {
@@ -61,16 +58,15 @@ record RouterConfig(int version, int intervalMillis, int priority, int instances
         return """
                 holdfast {
                   node = %s
-                  swarm {
-                    %s
-                  }
+                  swarm.enabled = %b
                   vrrp {
                     version = %d
                     instances {
                 %s    }
                   }
                 }
-                """.formatted(host.name(), swarm, version, routers);
+                """.formatted(host.name(), clustered, version, routers)
+                + (clustered ? AgentCluster.sameSecret(host) : "");
     }
 
     /** As keepalived.conf. Without MASTER as initial state its owner of the address would wait for Master_Down first. */
