@@ -87,15 +87,15 @@ class JoinTest {
 
     private static void assertStrangerLoses(AgentProcess master, Mode mode, Lab lab) {
         Host stranger = lab.host("x");
-        Keepalived keepalived = Keepalived.start(stranger, Router.of(mode, 254).keepalived(stranger));
+        AgentProcess rival = AgentProcess.start(stranger, Router.of(mode, 255).holdfast(stranger, "", ""));
         Await.until(
                 "the stranger's adverts",
                 SOON,
-                () -> master.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") >= 2);
+                () -> master.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") >= 3);
         assertThat(master.log().substring(master.log().indexOf("Entering MASTER")))
                 .doesNotContain("Entering BACKUP");
         assertThat(master.host().holds(Router.VIP)).isTrue();
-        keepalived.stop();
+        rival.terminate();
     }
 
     @Test
