@@ -19,6 +19,7 @@ import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.engine.status.InstanceErrorLog;
@@ -520,6 +521,10 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                     // It may still hold the addresses from before a hand-over, but another host has announced them
                     // since.
                     announcer.cancel();
+                }
+                boolean returns = changed.to() == VrrpState.BACKUP && changed.from() != VrrpState.MASTER;
+                if (returns && spec.transport() instanceof Transport.Unicast) {
+                    announcer.announceSource(router.settings().source());
                 }
                 // Sending from the virtual MAC would make the switch learn the wrong port.
                 retrySendingAtNanos = changed.reason() == TransitionReason.NOT_HEARD

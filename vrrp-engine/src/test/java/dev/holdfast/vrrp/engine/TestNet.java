@@ -135,6 +135,11 @@ final class TestNet implements AutoCloseable {
         exec(name + "sw", "bridge link set dev p" + host + " state " + (cut ? 0 : 3));
     }
 
+    /** Makes the switch send a host's multicast back to it. */
+    void reflect(int host) {
+        exec(name + "sw", "bridge link set dev p" + host + " hairpin on");
+    }
+
     /** Takes the far side of a host's link down or up: the carrier goes. */
     void carrier(int host, boolean up) {
         exec(name + "sw", "ip link set p" + host + (up ? " up" : " down"));

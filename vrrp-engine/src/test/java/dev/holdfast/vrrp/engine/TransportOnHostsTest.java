@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -114,6 +117,90 @@ class TransportOnHostsTest extends TwoEngines {
                 .join();
         awaitState(two, VrrpState.MASTER);
         assertThat(status(two).rejected()).containsOnlyKeys(RejectReason.TTL);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aUnicastHostThatReturnsHearsTheMasterAtOnce(boolean ipv6) {
+        // The MASTER asks once for the absent host, and not again during the test.
+        net.on(12, "sysctl -qw net.ipv4.neigh.eth0.retrans_time_ms=60000 net.ipv6.neigh.eth0.retrans_time_ms=60000");
+        net.cut(11, true);
+        two.apply(List.of(base(ipv6)
+                        .unicast(host(ipv6, 11))
+                        .source(host(ipv6, 12))
+                        .build()))
+                .join();
+        await().until(() -> status(two).advertsSent() > 1);
+        net.cut(11, false);
+        one.apply(List.of(base(ipv6)
+                        .priority(150)
+                        .noPreempt()
+                        .unicast(host(ipv6, 12))
+                        .source(host(ipv6, 11))
+                        .build()))
+                .join();
+        awaitAdvertsAsBackup();
+
+        net.carrier(11, false);
+        awaitState(one, VrrpState.FAULT);
+        net.on(12, "ip neigh flush dev eth0");
+        await().until(() -> net.on(12, "ip neigh").contains("INCOMPLETE"));
+        net.carrier(11, true);
+        awaitAdvertsAsBackup();
+    }
+
+    private void awaitAdvertsAsBackup() {
+        long before = status(one).advertsReceived();
+        await().until(() ->
+                status(one).advertsReceived() > before + 10 || status(one).advertsSent() > 0);
+        assertThat(status(one).advertsSent()).isZero();
+    }
+
+    @Test
+    void deadPeersDoNotHoldUpAdvertsToTheLiving() {
+        one.apply(IntStream.rangeClosed(1, 20)
+                        .mapToObj(id -> base(false)
+                                .name("V" + id)
+                                .vrid(id)
+                                .addresses("10.77.0." + (100 + id) + "/24")
+                                .unicast("10.77.0.21", "10.77.0.22", "10.77.0.23", "10.77.0.12")
+                                .build())
+                        .toList())
+                .join();
+        await().until(() -> status(one).advertsSent() > 25 || !first.troubles.isEmpty());
+        assertThat(first.troubles).isEmpty();
+    }
+
+    @Test
+    void aUnicastMasterHandsOverToAHostThatSendsByMulticast() {
+        two.apply(List.of(base(false).priority(254).build())).join();
+        one.apply(List.of(base(false).priority(255).unicast("10.77.0.12").build()))
+                .join();
+        await().until(() -> status(two).advertsReceived() > 1);
+        assertThat(one.handOver(Optional.empty()).join())
+                .extracting(HandOverResult::outcome)
+                .containsExactly(HandOverResult.Outcome.HANDED_OVER);
+        long before = status(one).advertsReceived();
+        await().until(() -> status(one).advertsReceived() > before + 5);
+        assertThat(status(one).state()).isEqualTo(VrrpState.BACKUP);
+    }
+
+    @Test
+    void aUnicastInstanceIgnoresOtherRoutersInTheGroup() {
+        two.apply(List.of(base(false).priority(255).addresses("10.77.0.99/24").build()))
+                .join();
+        one.apply(List.of(base(false).unicast("10.77.0.13").hearingAll().build()))
+                .join();
+        awaitState(one, VrrpState.MASTER);
+        assertThat(status(one).rejected()).isEmpty();
+    }
+
+    @Test
+    void aReflectedAdvertRaisesNoAlarm() {
+        net.reflect(11);
+        one.apply(List.of(base(true).build())).join();
+        await().until(() -> status(one).advertsSent() > 3);
+        assertThat(status(one).rejected()).isEmpty();
     }
 
     @Test

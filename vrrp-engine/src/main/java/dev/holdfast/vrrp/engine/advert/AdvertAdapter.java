@@ -68,8 +68,14 @@ public final class AdvertAdapter {
         long low = from.sourceLow();
         boolean known = last.isFrom(high, low);
         RejectReason refused = filter.read(from, known, services.network(), publisher.signer());
+        if (refused == RejectReason.OWN_ADDRESS && publisher.isReflection(from)) {
+            return null;
+        }
         if (refused != null) {
-            reject(now, refused, high, low, from.hopLimit());
+            // Strangers in the group are no concern of a unicast instance.
+            if (!filter.isOverheard(from) || filter.isPeer(spec.family(), high, low)) {
+                reject(now, refused, high, low, from.hopLimit());
+            }
         } else if (publisher.signer().isAdvert()) {
             AdvertisementReader advert = filter.advert();
             last.remember(now, high, low, advert.priority());

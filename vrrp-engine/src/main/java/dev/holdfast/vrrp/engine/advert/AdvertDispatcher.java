@@ -24,6 +24,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -64,6 +65,7 @@ public final class AdvertDispatcher {
     private long refusedHigh;
     private long refusedLow;
     private int instances;
+    private boolean unicastOnly;
     private boolean groupsChanged;
     private @Nullable RawSocket socket;
     private DescriptorWatcher.@Nullable Watch watch;
@@ -132,6 +134,7 @@ public final class AdvertDispatcher {
                 groupsChanged = true;
             }
             if (groupsChanged) {
+                unicastOnly = all().allMatch(instance -> instance.spec().transport() instanceof Transport.Unicast);
                 current.hear(groups());
                 groupsChanged = false;
             }
@@ -140,12 +143,14 @@ public final class AdvertDispatcher {
         }
     }
 
-    /** The groups of the multicast instances. */
+    /** The groups to hear. A unicast instance hears the standard one, because a peer may be set up for multicast. */
     private Set<IpAddress> groups() {
         Set<IpAddress> groups = new LinkedHashSet<>();
         all().forEach(instance -> {
             if (instance.spec().transport() instanceof Transport.Multicast multicast) {
                 groups.add(multicast.group(family));
+            } else {
+                groups.add(new Transport.Multicast(Optional.empty()).group(family));
             }
         });
         return groups;
@@ -247,7 +252,9 @@ public final class AdvertDispatcher {
         }
         AdvertReceiver instance = byVrid[vrid];
         if (instance == null) {
-            if (ProbePacket.isProbe(datagram)) {
+            boolean overheard =
+                    unicastOnly && IpAddress.isMulticast(family, from.destinationHigh(), from.destinationLow());
+            if (overheard || ProbePacket.isProbe(datagram)) {
                 strayLimiter.countPacket(now);
             } else {
                 reject(now, RejectReason.UNKNOWN_VRID, vrid + " from " + source(from));

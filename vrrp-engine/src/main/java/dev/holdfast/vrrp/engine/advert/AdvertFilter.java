@@ -67,8 +67,17 @@ public final class AdvertFilter {
         if (refused == null) {
             refused = check(reader, ownFamily, high, low, known);
         }
+        if (refused == null && isOverheard(from) && reader.isForeignRouter(addresses)) {
+            // Even a peer may use this id for another router in the group.
+            refused = RejectReason.FOREIGN_ROUTER;
+        }
         // Last, because it costs most and remembers the sender.
         return refused == null ? signer.verify(reader, high, low) : refused;
+    }
+
+    /** Whether it went to a group although this instance uses unicast. */
+    boolean isOverheard(ReceivedDatagram from) {
+        return peers != null && IpAddress.isMulticast(ownFamily, from.destinationHigh(), from.destinationLow());
     }
 
     /** The advertisement that {@link #read} has just accepted. */

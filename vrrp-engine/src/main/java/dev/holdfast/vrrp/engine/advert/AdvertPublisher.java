@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.engine.advert;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.raw.AdvertFrames;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
+import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -11,6 +12,7 @@ import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.Advertisement;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
     /** Limits the challenges that stale or replayed packets trigger. */
     private static final int CHALLENGES_PER_INTERVAL = 8;
 
+    private static final int PRIORITY_OFFSET = 2;
     private static final int LOWEST_PRIORITY = 1;
 
     private final SendBatch outbox;
@@ -162,6 +165,17 @@ public final class AdvertPublisher implements SendBatch.Sender {
     /** Called after a challenge or an accepted advert, because some networks deliver each advert twice. */
     void pauseChallenges(long now) {
         nextChallengeAtNanos = now + router.activeIntervalNanos() / CHALLENGES_PER_INTERVAL;
+    }
+
+    /** Whether it has the source and the priority of the last advert: some switches send multicast back. */
+    boolean isReflection(ReceivedDatagram from) {
+        IpAddress own = link.source();
+        ByteBuffer bytes = from.datagram();
+        return own != null
+                && own.high() == from.sourceHigh()
+                && own.low() == from.sourceLow()
+                && bytes.remaining() > PRIORITY_OFFSET
+                && Byte.toUnsignedInt(bytes.get(bytes.position() + PRIORITY_OFFSET)) == lastPriority;
     }
 
     /** How many adverts were sent. */

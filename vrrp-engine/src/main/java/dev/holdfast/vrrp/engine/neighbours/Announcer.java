@@ -5,6 +5,7 @@ import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -136,11 +137,7 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
         if (link == null || link.mac() == 0 || !services.network().has(link.index(), vip.address())) {
             return 0;
         }
-        byte[] mac = link.macBytes();
-        int failure = switch (vip.address().family()) {
-            case IPV4 -> services.arp().announce(link.index(), mac, vip.address());
-            case IPV6 -> services.arp().advertise(link.index(), mac, vip.address(), forwards(link.name()));
-        };
+        int failure = send(link, vip.address());
         if (failure < 0) {
             instance.announceFailed(vip, failure);
         }
@@ -148,6 +145,25 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
             case IPV4 -> 2;
             case IPV6 -> 1;
         };
+    }
+
+    private int send(Link link, IpAddress address) {
+        byte[] mac = link.macBytes();
+        return switch (address.family()) {
+            case IPV4 -> services.arp().announce(link.index(), mac, address);
+            case IPV6 -> services.arp().advertise(link.index(), mac, address, forwards(link.name()));
+        };
+    }
+
+    /**
+     * Announces the host's own address. A peer that has lost this host's MAC asks only once a second, and its unicast
+     * adverts wait that long. If this fails, the peer's next question has the same effect.
+     */
+    public void announceSource(IpAddress source) {
+        Link link = services.network().link(instance.spec().interfaceName());
+        if (link != null && link.mac() != 0 && services.network().has(link.index(), source)) {
+            send(link, source);
+        }
     }
 
     /** Without the router flag, neighbours would stop using this host as their router. */

@@ -27,6 +27,12 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     /** Room for 255 instances that advertise at the same moment, several times over. */
     private static final int RECEIVE_BUFFER = 1024 * 1024;
 
+    /**
+     * Adverts that wait for a dead peer's MAC count against the socket, up to 208 KiB for each peer (unres_qlen_bytes).
+     * That is the whole default buffer. This limit leaves room beside dozens of dead peers, and reserves no memory.
+     */
+    private static final int SEND_BUFFER = 8 * 1024 * 1024;
+
     /** Far longer than the normal delay of the event loop, and far shorter than any Master_Down_Interval. */
     private static final long MAX_TIMESTAMP_AGE_NANOS = 5_000_000;
 
@@ -75,6 +81,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
             // The remaining options are optional; advertisements work without them.
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_TIMESTAMPNS, 1);
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_PRIORITY, PRIORITY_CONTROL);
+            libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_SNDBUFFORCE, SEND_BUFFER);
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_RCVBUFFORCE, RECEIVE_BUFFER);
             return socket;
         } catch (SystemCallException e) {
