@@ -142,7 +142,7 @@ public final class Agent {
         this.streams = new ServerSentEvents(statusFeed);
         this.pages = new Lazy<>(() -> new HttpPages(views, statusFeed, () -> this.config, () -> applied));
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, this::scriptsMayForce);
-        this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish);
+        this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish, notifier::rivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engines.apply(transitions);
         this.swarm = new SwarmSupervisor(

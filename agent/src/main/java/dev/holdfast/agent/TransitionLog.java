@@ -31,13 +31,23 @@ final class TransitionLog implements EngineListener {
     private final MasterStateTracker mastership;
     private final Trackers trackers;
     private final Consumer<NotifyEvent> next;
+    private final Consumer<NotifyEvent> afterRival;
 
-    /** @param next takes each transition of an instance or a sync group. It runs on the event loop and must not block */
-    TransitionLog(Timeline timeline, MasterStateTracker mastership, Trackers trackers, Consumer<NotifyEvent> next) {
+    /**
+     * @param next takes each transition of an instance or a sync group. It runs on the event loop and must not block
+     * @param afterRival likewise, for a MASTER that has outlasted a rival
+     */
+    TransitionLog(
+            Timeline timeline,
+            MasterStateTracker mastership,
+            Trackers trackers,
+            Consumer<NotifyEvent> next,
+            Consumer<NotifyEvent> afterRival) {
         this.timeline = timeline;
         this.mastership = mastership;
         this.trackers = trackers;
         this.next = next;
+        this.afterRival = afterRival;
     }
 
     /** The effective priority now. */
@@ -69,6 +79,12 @@ final class TransitionLog implements EngineListener {
     /** The state that a sync group last entered. */
     VrrpState groupState(String group) {
         return groups.getOrDefault(group, VrrpState.INIT);
+    }
+
+    @Override
+    public void rivalGone(InstanceSpec instance) {
+        LOG.info("({}) the other MASTER has given way", instance.name());
+        afterRival.accept(new NotifyEvent(instance.name(), NotifyEvent.State.MASTER, priority(instance)));
     }
 
     @Override

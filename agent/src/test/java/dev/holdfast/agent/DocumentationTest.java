@@ -85,6 +85,7 @@ class DocumentationTest {
             vrrp.instances.NAME.track | vrrp.instances.x.track
             vrrp.instances.NAME.track.swarm | vrrp.instances.x.track.swarm
             vrrp.instances.NAME.notify | vrrp.instances.x.notify
+            vrrp.interfaces.NAME | vrrp.interfaces.x
             vrrp.notify | vrrp.notify
             vrrp.groups.NAME | vrrp.groups.x
             vrrp.multicast | vrrp.multicast

@@ -51,6 +51,7 @@ final class Converter implements TrackerAndRuleLookup {
     private final Map<String, TrackProcessSection> processes = new LinkedHashMap<>();
     private final Map<String, InstanceSection> instances = new LinkedHashMap<>();
     private final Map<String, GroupSection> groups = new LinkedHashMap<>();
+    private final InterfaceDelays interfaceDelays = new InterfaceDelays();
     private final GarpOptions garp;
     private final List<GarpGroup> garpGroups = new ArrayList<>();
     private final Map<IpFamily, Long> nextPriority = new EnumMap<>(IpFamily.class);
@@ -116,6 +117,7 @@ final class Converter implements TrackerAndRuleLookup {
                             statement,
                             name -> new InstanceSection(
                                     diagnostics, values, name, statement, vmacPrefix, scriptUser, this));
+                case "interface_up_down_delays" -> interfaceDelays.read(statement, diagnostics);
                 case "garp_group" -> garpGroups.add(new GarpGroup(diagnostics, values, statement));
                 case "static_ipaddress", "static_routes", "static_rules" -> leaveOutStatic(statement);
                 default -> leaveOut(statement);
@@ -355,6 +357,7 @@ final class Converter implements TrackerAndRuleLookup {
             writer.close();
         }
         priorityChanges.ifPresent(flag -> writer.put("notify-priority-changes", flag));
+        interfaceDelays.write(writer);
         garp.write(writer);
         String globalVersion = version.map(Item::rendered).orElse("2");
         writer.putSections(

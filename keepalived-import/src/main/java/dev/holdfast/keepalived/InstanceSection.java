@@ -128,6 +128,7 @@ final class InstanceSection {
             case "virtual_rules" -> rules.read(values.block(statement, label), label);
             case "promote_secondaries" -> set("promote-secondaries", flag(statement, label, "true", source));
             case "dont_track_primary" -> set("track-interface", flag(statement, label, "false", source));
+            case "notify_master_rx_lower_pri" -> hooks.readRivalGone(statement, label);
             case "notify_priority_changes" -> set("notify-priority-changes", values.flag(statement, label));
             case "authentication" -> authentication(statement, label, source);
             case "use_vmac" -> virtualMac.use(statement, source);

@@ -144,7 +144,8 @@ public final class Keywords {
         leftOut(all, TOP, NO_BFD, "bfd_instance");
         partlyCarried(all, TOP, "announce of the instances on its interfaces", "garp_group");
         leftOut(all, TOP, NO_STATIC, "static_ipaddress", "static_routes", "static_rules", "track_group");
-        leftOut(all, TOP, INTERFACES, "linkbeat_use_polling", "linkbeat_interfaces", "interface_up_down_delays");
+        leftOut(all, TOP, INTERFACES, "linkbeat_use_polling", "linkbeat_interfaces");
+        carried(all, TOP, "interfaces, with down-delay and up-delay", "interface_up_down_delays");
         leftOut(all, TOP, NAMESPACE, "net_namespace", "net_namespace_ipvs", "namespace_with_ipsets");
         leftOut(all, TOP, SEVERAL, "instance", "use_pid_dir");
         leftOut(all, TOP, "there is no child process", "child_wait_time");
@@ -431,7 +432,11 @@ public final class Keywords {
         carried(all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
         leftOut(all, VRRP_INSTANCE, "an instance that is removed runs the stop hook", "notify_deleted");
         carried(all, VRRP_INSTANCE, SAME, "lower_prio_no_advert", "higher_prio_send_advert", "skip_check_adv_addr");
-        leftOut(all, VRRP_INSTANCE, "there is no such hook", "notify_master_rx_lower_pri");
+        carried(
+                all,
+                VRRP_INSTANCE,
+                "notify.rival-gone; it runs once, when the other MASTER has given way",
+                "notify_master_rx_lower_pri");
         carried(all, VRRP_INSTANCE, PRIORITY_CHANGES, "notify_priority_changes");
         leftOut(all, VRRP_INSTANCE, NO_MAIL, "smtp_alert");
         carried(all, VRRP_INSTANCE, "authentication with type = hmac", "auth_hmac");

@@ -9,7 +9,8 @@ import java.util.Optional;
 
 /** The {@code notify} lines of an instance or a sync group. */
 final class NotifyOptions {
-    private static final List<String> KEYS = List.of("any", "master", "backup", "fault", "stop");
+    private static final String RIVAL_GONE = "rival-gone";
+    private static final List<String> KEYS = List.of("any", "master", "backup", "fault", "stop", RIVAL_GONE);
 
     private final Diagnostics diagnostics;
     private final ValueParser values;
@@ -27,16 +28,25 @@ final class NotifyOptions {
     boolean read(Statement statement, String label) {
         String keyword = statement.keyword();
         String key = keyword.equals("notify") ? "any" : keyword.replaceFirst("^notify_", "");
-        if (!keyword.startsWith("notify") || !KEYS.contains(key)) {
+        if (!keyword.startsWith("notify") || !KEYS.contains(key) || key.equals(RIVAL_GONE)) {
             return false;
         }
+        add(key, statement, label);
+        return true;
+    }
+
+    /** Reads {@code notify_master_rx_lower_pri}, which only an instance has. */
+    void readRivalGone(Statement statement, String label) {
+        add(RIVAL_GONE, statement, label);
+    }
+
+    private void add(String key, Statement statement, String label) {
         if (hooks.containsKey(key)) {
             // keepalived keeps the first hook, although for most keywords the last line wins.
             diagnostics.warn(WarningReason.REPEATED, statement.at(), label, "is set twice; the first line is used");
         } else {
             values.hook(statement, label).ifPresent(command -> hooks.put(key, command));
         }
-        return true;
     }
 
     boolean isEmpty() {

@@ -112,6 +112,7 @@ public final class ConfigHostChecks {
     private void hooks(String key, NotifyConfig hooks) {
         hooks(key + ".notify.any", hooks.any());
         hooks(key + ".notify.master", hooks.master());
+        hooks(key + ".notify.rival-gone", hooks.rivalGone());
         hooks(key + ".notify.backup", hooks.backup());
         hooks(key + ".notify.fault", hooks.fault());
         hooks(key + ".notify.stop", hooks.stop());

@@ -21,6 +21,15 @@ final class HookReader {
 
     /** Reads {@code notify}. Its user and timeout are the defaults for each hook. */
     NotifyConfig read(HoconSection section) {
+        return read(section, true);
+    }
+
+    /** The same for a sync group, which has no rivals of its own. */
+    NotifyConfig readForGroup(HoconSection section) {
+        return read(section, false);
+    }
+
+    private NotifyConfig read(HoconSection section, boolean ofInstance) {
         Optional<String> user = section.scalar("user", NameRules.USER_FORM, NameRules::user);
         Optional<Duration> timeout = timeout(section, Optional.empty());
         NotifyConfig hooks = new NotifyConfig(
@@ -30,7 +39,8 @@ final class HookReader {
                 hooks(section, "fault", user, timeout),
                 hooks(section, "stop", user, timeout),
                 section.duration("wait", Duration.ZERO, MAX_WAIT, NotifyConfig.DEFAULT_WAIT),
-                false);
+                false,
+                ofInstance ? hooks(section, "rival-gone", user, timeout) : List.of());
         section.finish();
         return hooks;
     }

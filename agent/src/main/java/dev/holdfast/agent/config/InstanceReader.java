@@ -8,6 +8,7 @@ import dev.holdfast.config.text.Durations;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.LinkAddress;
+import dev.holdfast.vrrp.engine.spec.LinkDelay;
 import dev.holdfast.vrrp.engine.spec.Routing;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -33,6 +34,7 @@ final class InstanceReader {
     // The address count of an advert is one byte. For IPv6, the 1500 bytes of a packet are the tighter limit.
     private static final int MAX_IPV4_ADDRESSES = 255;
     private static final int MAX_IPV6_ADDRESSES = 90;
+    private static final Duration MAX_LINK_DELAY = Duration.ofSeconds(255);
     private static final Duration MAX_STARTUP_DELAY = Duration.ofHours(1);
     private static final Duration MAX_LIFETIME = Duration.ofHours(1);
     private static final String LIFETIME_FORM = "auto, off, or whole seconds 1s..1h";
@@ -88,7 +90,8 @@ final class InstanceReader {
             NameRules.check(report, named.section().path(), named.name());
             instances.add(instance(named.name(), named.section(), defaultVersion));
         }
-        List<GroupConfig> groups = new GroupReader(report, instances).groups(vrrp, trackers::track, hookReader::read);
+        List<GroupConfig> groups =
+                new GroupReader(report, instances).groups(vrrp, trackers::track, hookReader::readForGroup);
         Duration startupDelay = vrrp.duration("startup-delay", Duration.ZERO, MAX_STARTUP_DELAY, Duration.ZERO);
         trackers.warnOfUnused(vrrp);
         HoconSection notify = vrrp.section("notify");
@@ -103,7 +106,22 @@ final class InstanceReader {
                 realTime,
                 announce.perSecond(),
                 priorities.nodes(),
-                vrrp.bool("scripts-may-force", false));
+                vrrp.bool("scripts-may-force", false),
+                linkDelays(vrrp));
+    }
+
+    private static Map<String, LinkDelay> linkDelays(HoconSection vrrp) {
+        Map<String, LinkDelay> delays = new HashMap<>();
+        for (HoconSection.Named named : vrrp.named("interfaces")) {
+            HoconSection section = named.section();
+            delays.put(
+                    named.name(),
+                    new LinkDelay(
+                            section.duration("down-delay", Duration.ZERO, MAX_LINK_DELAY, Duration.ZERO),
+                            section.duration("up-delay", Duration.ZERO, MAX_LINK_DELAY, Duration.ZERO)));
+            section.finish();
+        }
+        return Map.copyOf(delays);
     }
 
     /** The addresses of all instances read so far. */

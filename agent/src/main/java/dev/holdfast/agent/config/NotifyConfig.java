@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  * @param stop started when the instance is stopped
  * @param longestWait how long after its transition a hook waits for the previous hook, 0..1 h; then both run
  * @param priorityChanges whether the event streams also report changes of the effective priority
+ * @param rivalGone started on a MASTER after another MASTER has given way
  */
 public record NotifyConfig(
         List<Hook> any,
@@ -28,13 +29,14 @@ public record NotifyConfig(
         List<Hook> fault,
         List<Hook> stop,
         Duration longestWait,
-        boolean priorityChanges) {
+        boolean priorityChanges,
+        List<Hook> rivalGone) {
     /** Long enough for a hook that starts or stops a service, and short enough for an urgent next hook. */
     public static final Duration DEFAULT_WAIT = Duration.ofSeconds(2);
 
     /** Starts nothing. */
     public static final NotifyConfig NONE =
-            new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of(), DEFAULT_WAIT, false);
+            new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of(), DEFAULT_WAIT, false, List.of());
 
     public NotifyConfig {
         any = List.copyOf(any);
@@ -42,15 +44,16 @@ public record NotifyConfig(
         backup = List.copyOf(backup);
         fault = List.copyOf(fault);
         stop = List.copyOf(stop);
+        rivalGone = List.copyOf(rivalGone);
     }
 
     /** Returns a copy that does or does not report priority changes. */
     public NotifyConfig withPriorityChanges(boolean enabled) {
-        return new NotifyConfig(any, master, backup, fault, stop, longestWait, enabled);
+        return new NotifyConfig(any, master, backup, fault, stop, longestWait, enabled, rivalGone);
     }
 
     public Stream<Hook> all() {
-        return Stream.of(any, master, backup, fault, stop).flatMap(List::stream);
+        return Stream.of(any, master, backup, fault, stop, rivalGone).flatMap(List::stream);
     }
 
     /**

@@ -4,9 +4,11 @@ import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.LinkDelay;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -24,6 +26,7 @@ import java.util.stream.Stream;
  * @param announcementsPerSecond the limit on announcement frames for all instances together
  * @param nodes the hosts that {@code priorities} names in any instance
  * @param scriptsMayForce whether a script that forces a new Swarm cluster runs although Holdfast heals
+ * @param linkDelays by the name of the interface
  */
 public record VrrpConfig(
         List<InstanceConfig> instances,
@@ -34,7 +37,8 @@ public record VrrpConfig(
         boolean realTime,
         int announcementsPerSecond,
         Set<String> nodes,
-        boolean scriptsMayForce) {
+        boolean scriptsMayForce,
+        Map<String, LinkDelay> linkDelays) {
     /**
      * Above this many adverts per second, the code is too slow without a warm-up: while hundreds of instances take
      * over, the first ones send nothing for longer than Master_Down_Interval.
@@ -66,7 +70,8 @@ public record VrrpConfig(
                 groups.stream()
                         .map(group -> new GroupSpec(group.name(), group.members()))
                         .toList(),
-                isBusy() ? startupDelay.plus(skew()) : startupDelay);
+                isBusy() ? startupDelay.plus(skew()) : startupDelay,
+                linkDelays);
     }
 
     /** Whether the instances send so many adverts per second that the code needs a warm-up. */

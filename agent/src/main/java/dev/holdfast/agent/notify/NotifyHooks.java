@@ -67,6 +67,12 @@ public final class NotifyHooks {
         add(event, config.any(), event.arguments(), config.longestWait());
     }
 
+    /** Queues the hooks of a MASTER that has outlasted a rival. Those of transitions may not be safe to repeat. */
+    public void rivalGone(NotifyEvent event) {
+        NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.NONE);
+        add(event, config.rivalGone(), List.of(), config.longestWait());
+    }
+
     private void add(NotifyEvent event, List<Hook> wanted, List<String> arguments, Duration wait) {
         if (!wanted.isEmpty()) {
             queues.computeIfAbsent(event.subject(), name -> new HookQueue(name, capacity, counters, mayForce))

@@ -55,7 +55,8 @@ public final class ClusterAdverts {
                                 spec.hmac().or(() -> Optional.of(hmac(spec, keys, step)))))
                         .toList(),
                 written.groups(),
-                written.startupDelay());
+                written.startupDelay(),
+                written.linkDelays());
     }
 
     private static HmacSettings hmac(InstanceSpec spec, List<HmacKey> keys, MemberList.Signing step) {

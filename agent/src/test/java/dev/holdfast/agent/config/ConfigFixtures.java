@@ -7,6 +7,7 @@ import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -26,7 +27,8 @@ public final class ConfigFixtures {
                 true,
                 AnnounceRateLimiter.DEFAULT_PER_SECOND,
                 Set.of(),
-                false);
+                false,
+                Map.of());
     }
 
     public static TrackConfig track(List<TrackerReference> scripts, List<TrackerReference> interfaces) {
@@ -59,7 +61,7 @@ public final class ConfigFixtures {
 
     public static NotifyConfig hooks(
             List<Hook> any, List<Hook> master, List<Hook> backup, List<Hook> fault, List<Hook> stop) {
-        return new NotifyConfig(any, master, backup, fault, stop, NotifyConfig.DEFAULT_WAIT, false);
+        return new NotifyConfig(any, master, backup, fault, stop, NotifyConfig.DEFAULT_WAIT, false, List.of());
     }
 
     public static Hook hook(String... argv) {

@@ -158,7 +158,8 @@ class HoconLoaderTest {
                 false,
                 1000,
                 Set.of(),
-                false);
+                false,
+                Map.of());
         SwarmConfig swarm = new SwarmConfig(
                 true,
                 URI.create("tcp://127.0.0.1:2375"),

@@ -54,7 +54,8 @@ class HookReaderTest {
                         List.of(new Hook(
                                 Command.of("/bin/d"), Optional.of("root"), Optional.empty(), ScriptWritePolicy.ROOT)),
                         Duration.ofSeconds(10),
-                        false));
+                        false,
+                        List.of()));
     }
 
     @ParameterizedTest

@@ -84,7 +84,8 @@ class ImporterGroupsTest {
                                 List.of(),
                                 List.of(),
                                 NotifyConfig.DEFAULT_WAIT,
-                                true)));
+                                true,
+                                List.of())));
         assertThat(vrrp.startupDelay()).isEqualTo(Duration.ofMillis(5500));
         assertThat(vrrp.instances())
                 .extracting(instance -> instance.hooks().priorityChanges())

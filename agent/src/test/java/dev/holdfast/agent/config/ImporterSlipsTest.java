@@ -7,10 +7,12 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.ConversionResult;
 import dev.holdfast.keepalived.ImportContext;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.LinkDelay;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +49,25 @@ class ImporterSlipsTest {
                                 .map(vip -> vip.address().toString())
                                 .collect(Collectors.joining(" ")))
                 .collect(Collectors.joining(", "));
+    }
+
+    @Test
+    void delaysAreCarriedOverExceptWrongOnes() throws ConfigException {
+        LoadedConfig loaded = load("interface_up_down_delays {\neth0 1.5 12\neth0.7 2\neth1 256\n}\n" + BEGIN + "}");
+        assertThat(loaded.config().vrrp().engineSpec().linkDelays())
+                .isEqualTo(Map.of(
+                        "eth0", new LinkDelay(Duration.ofMillis(1500), Duration.ofSeconds(12)),
+                        "eth0.7", new LinkDelay(Duration.ofSeconds(2), Duration.ofSeconds(2))));
+        assertThat(loaded.warnings().toString()).contains("eth1", "0..255 seconds");
+    }
+
+    @Test
+    void theFirstHookForARivalCounts() throws ConfigException {
+        LoadedConfig loaded =
+                load(BEGIN + "notify_master_rx_lower_pri /bin/true\nnotify_master_rx_lower_pri /bin/false\n}");
+        assertThat(loaded.config().vrrp().instances().getFirst().hooks().rivalGone())
+                .extracting(hook -> hook.command().program())
+                .containsExactly(Path.of("/bin/true"));
     }
 
     @ParameterizedTest

@@ -56,6 +56,17 @@ class NotifyHooksTest {
     }
 
     @Test
+    void afterARivalOnlyItsOwnHookRuns() throws InterruptedException {
+        List<Hook> others = List.of(writing("other"));
+        notifier.replaceHooks(Map.of(
+                "VI_1",
+                new NotifyConfig(others, others, others, others, others, LIMIT, false, List.of(writing("rival")))));
+        notifier.rivalGone(new NotifyEvent("VI_1", State.MASTER, 100));
+        notifier.close(LIMIT);
+        assertThat(read(log).lines()).containsExactly("rival: ");
+    }
+
+    @Test
     void shortHooksRunInTheOrderOfTheTransitionsAndNeverOverlap() throws InterruptedException {
         // The first of each pair takes longer: without an order they would mix.
         notifier.replaceHooks(Map.of(
@@ -67,7 +78,8 @@ class NotifyHooksTest {
                         List.of(),
                         List.of(),
                         LIMIT,
-                        false)));
+                        false,
+                        List.of())));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.transition(new NotifyEvent("VI_1", State.BACKUP, 2));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 3));
@@ -168,7 +180,8 @@ class NotifyHooksTest {
                         List.of(writing("now")),
                         List.of(),
                         Duration.ofMillis(50),
-                        false)));
+                        false,
+                        List.of())));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.transition(new NotifyEvent("VI_1", State.FAULT, 2));
         await().until(() -> read(log).equals("now: \n"));
@@ -245,7 +258,8 @@ class NotifyHooksTest {
                         List.of(),
                         List.of(),
                         Duration.ZERO,
-                        false)));
+                        false,
+                        List.of())));
         for (int priority = 1; priority <= 4; priority++) {
             String last = priority + "\n";
             notifier.transition(new NotifyEvent("VI_1", State.BACKUP, priority));

@@ -68,6 +68,9 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
      */
     private static final int BATCHES = 2;
 
+    /** The least time that a rival gets to finish its own hook. */
+    private static final long RIVAL_QUIET_NANOS = 3_000_000_000L;
+
     private static final long RETRY_SENDING_NANOS = 2_000_000_000;
 
     private static final VrrpState[] STATES = VrrpState.values();
@@ -100,6 +103,9 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     /** When to test sending again, after this host gave way because it could not send. */
     private long retrySendingAtNanos = Long.MAX_VALUE;
+
+    /** MASTER: when the last rival counts as gone. */
+    private long rivalGoneAtNanos = Long.MAX_VALUE;
 
     /** Whether there was any action besides adverts since the router's timer expired. */
     private boolean changed;
@@ -138,6 +144,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 new WorkTimer(addresses::retryAtNanos, this::reconcile),
                 new WorkTimer(addresses::renewAtNanos, this::renewAddresses),
                 new WorkTimer(conflicts::probeAtNanos, this::probe),
+                new WorkTimer(() -> rivalGoneAtNanos, this::rivalGone),
                 new WorkTimer(() -> retrySendingAtNanos, this::retrySending));
     }
 
@@ -342,9 +349,13 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     public @Nullable RejectReason received(long at, long arrived, ReceivedDatagram from) {
         now = at;
         try {
+            long adverts = lastAdvert.count();
             RejectReason refused = adapter.receive(at, arrived, from);
             if (refused != null) {
                 return refused;
+            }
+            if (isMaster() && lastAdvert.count() > adverts) {
+                rivalHeard();
             }
         } catch (RuntimeException e) {
             failed(e);
@@ -375,6 +386,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 handOvers.claimed(now, claim.address());
             } else if (isMaster()) {
                 if (conflicts.heard(now, spec, claim)) {
+                    rivalHeard();
                     announcer.again(now);
                 }
             }
@@ -532,12 +544,24 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                         ? now + RETRY_SENDING_NANOS
                         : Long.MAX_VALUE;
                 reportTransition();
+                rivalGoneAtNanos = Long.MAX_VALUE;
                 unreportedTransition = changed;
                 reason = changed.reason();
                 since = EventTime.now();
                 advertsAtTransition = lastAdvert.count() - lastAdvert.resignations();
                 transitions[changed.to().code()]++;
             }
+        }
+    }
+
+    private void rivalHeard() {
+        rivalGoneAtNanos = now + Math.max(RIVAL_QUIET_NANOS, router.masterDownNanos());
+    }
+
+    private void rivalGone() {
+        rivalGoneAtNanos = Long.MAX_VALUE;
+        if (isMaster()) {
+            services.listener().rivalGone(spec);
         }
     }
 

@@ -80,6 +80,7 @@ final class InstanceManager {
     private final Map<String, Instance> instances = new LinkedHashMap<>();
     private final Map<DispatcherKey, AdvertDispatcher> dispatchers = new HashMap<>();
     private final Set<LinkAddress> virtualAddresses = new HashSet<>();
+    private final LinkDelayEnd linkDelayEnd = new LinkDelayEnd();
     private final Resync resync = new Resync();
     private final SyncGroupManager groups;
     private final StartUpDelay startUpDelay;
@@ -191,7 +192,7 @@ final class InstanceManager {
         if (!complete) {
             resync.expire(EngineLoop.now());
         } else if (changed[0]) {
-            linkChanges.reportChanges(network, services.listener());
+            followLinks(EngineLoop.now());
             instances.values().forEach(Instance::hostChanged);
         }
     }
@@ -207,7 +208,27 @@ final class InstanceManager {
         }
         network.clear();
         seen.forEach(network::accept);
+        followLinks(EngineLoop.now());
+    }
+
+    private void followLinks(long now) {
+        network.debounce(now);
+        services.deadlines().update(linkDelayEnd);
         linkChanges.reportChanges(network, services.listener());
+    }
+
+    /** Lets the change of a link count when its delay is over. */
+    private final class LinkDelayEnd extends DeadlineQueue.Entry {
+        @Override
+        protected long deadlineNanos() {
+            return network.debouncer().deadlineNanos();
+        }
+
+        @Override
+        protected void expire(long now) {
+            followLinks(now);
+            instances.values().forEach(Instance::hostChanged);
+        }
     }
 
     /** Reads everything again after messages were lost, and retries while the kernel refuses. */
@@ -266,6 +287,7 @@ final class InstanceManager {
             throw new EngineException("the engine is stopped");
         }
         SpecCheck.check(all);
+        network.debouncer().configure(all.effectiveLinkDelays());
         List<InstanceSpec> specs = all.instances();
         Map<RouterId, InstanceSpec> wanted = new LinkedHashMap<>();
         specs.forEach(spec -> wanted.put(spec.id(), spec));
@@ -449,6 +471,7 @@ final class InstanceManager {
         List.copyOf(instances.values()).forEach(this::end);
         groups.ended();
 
+        services.deadlines().remove(linkDelayEnd);
         eventsWatch.end();
         events.close();
         netlink.close();

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -95,7 +96,10 @@ class KeepalivedSyncGroupTest {
         InstanceSpec second =
                 outer.name("inner").on("eth1").addresses("10.78.0.100/24").build();
         engine.apply(new EngineSpec(
-                        List.of(first, second), List.of(new GroupSpec("G1", List.of("outer", "inner"))), Duration.ZERO))
+                        List.of(first, second),
+                        List.of(new GroupSpec("G1", List.of("outer", "inner"))),
+                        Duration.ZERO,
+                        Map.of()))
                 .join();
     }
 

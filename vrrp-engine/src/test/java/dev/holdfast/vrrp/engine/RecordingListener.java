@@ -20,6 +20,7 @@ public final class RecordingListener implements EngineListener {
     /** When each state was last entered, by {@link System#nanoTime}; from the event loop itself. */
     final Map<VrrpState, Long> enteredAt = new ConcurrentHashMap<>();
 
+    final List<String> rivalsGone = new CopyOnWriteArrayList<>();
     final List<String> groups = new CopyOnWriteArrayList<>();
     final List<RejectReason> rejected = new CopyOnWriteArrayList<>();
     final List<String> conflicts = new CopyOnWriteArrayList<>();
@@ -31,6 +32,11 @@ public final class RecordingListener implements EngineListener {
             InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {
         enteredAt.put(to, System.nanoTime());
         transitions.add(new Transition(instance.name(), from, to, reason, detail));
+    }
+
+    @Override
+    public void rivalGone(InstanceSpec instance) {
+        rivalsGone.add(instance.name());
     }
 
     @Override

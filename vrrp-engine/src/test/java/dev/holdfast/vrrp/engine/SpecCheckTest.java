@@ -9,6 +9,7 @@ import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,7 +69,7 @@ class SpecCheckTest {
     void namesWhatIsWrongWithGroups(List<GroupSpec> groups, String message) {
         List<InstanceSpec> instances =
                 List.of(spec().build(), spec().name("b").vrid(52).build());
-        assertThatThrownBy(() -> SpecCheck.check(new EngineSpec(instances, groups, Duration.ZERO)))
+        assertThatThrownBy(() -> SpecCheck.check(new EngineSpec(instances, groups, Duration.ZERO, Map.of())))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message);
     }

@@ -10,6 +10,7 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class StartUpDelayTest extends TwoEngines {
     private static EngineSpec delayed(Duration delay, InstanceSpec... instances) {
-        return new EngineSpec(List.of(instances), List.of(), delay);
+        return new EngineSpec(List.of(instances), List.of(), delay, Map.of());
     }
 
     @Test

@@ -13,6 +13,7 @@ import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -46,7 +47,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
                 Stream.of(members).map(SpecBuilder::build).toList();
         GroupSpec group =
                 new GroupSpec("G1", instances.stream().map(InstanceSpec::name).toList());
-        return new EngineSpec(instances, List.of(group), Duration.ZERO);
+        return new EngineSpec(instances, List.of(group), Duration.ZERO, Map.of());
     }
 
     private void electFirst() {

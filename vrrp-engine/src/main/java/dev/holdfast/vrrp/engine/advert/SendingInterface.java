@@ -7,6 +7,7 @@ import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -121,8 +122,9 @@ public final class SendingInterface {
         }
         IpAddress found = link == null ? null : chooseSource(spec, link);
         fault = interfaceFault(spec, link, found);
-        sendingImpossible =
-                linkFault(spec.interfaceName(), link) != null || (fault != null && !hasLostOnlySource(spec, found));
+        sendingImpossible = link == null
+                || LinkState.of(link) != LinkState.UP
+                || (fault != null && !hasLostOnlySource(spec, found));
         if (fault == null) {
             fault = otherLinkFault(spec);
         }
@@ -213,14 +215,14 @@ public final class SendingInterface {
         return null;
     }
 
-    private static @Nullable String linkFault(String name, @Nullable Link link) {
-        if (link == null) {
-            return "interface " + name + " does not exist";
-        }
-        if (!link.isUp()) {
-            return "interface " + name + " is down";
-        }
-        return link.hasCarrier() ? null : "interface " + name + " has no carrier";
+    private @Nullable String linkFault(String name, @Nullable Link link) {
+        return switch (services.network().state(link)) {
+            case UP -> null;
+            case COMING_UP -> "interface " + name + " waits for its up delay";
+            case NO_CARRIER -> "interface " + name + " has no carrier";
+            case DOWN -> "interface " + name + " is down";
+            case ABSENT -> "interface " + name + " does not exist";
+        };
     }
 
     private static boolean isListed(InstanceSpec spec, @Nullable IpAddress address) {

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class HostNetwork {
     private static final int MAX_REMOVERS = 1024;
 
+    private final LinkDebouncer debouncer = new LinkDebouncer();
     private final Map<Integer, Link> links = new HashMap<>();
 
     /** Who removed an address last, by netlink port. */
@@ -78,10 +79,27 @@ public final class HostNetwork {
         return null;
     }
 
+    /** What delays the changes of {@link #state}. */
+    public LinkDebouncer debouncer() {
+        return debouncer;
+    }
+
+    /** Starts and ends the delays of links. */
+    public void debounce(long now) {
+        Map<String, LinkState> actual = new HashMap<>();
+        links.values().forEach(link -> actual.put(link.name(), LinkState.of(link)));
+        debouncer.update(now, actual);
+    }
+
+    /** The state that counts for instances and trackers: the kernel's, after the link's delays. */
+    public LinkState state(@Nullable Link link) {
+        return link == null ? LinkState.ABSENT : debouncer.state(link.name(), LinkState.of(link));
+    }
+
     /** Every link by its name. */
     Map<String, LinkState> linkStates() {
         Map<String, LinkState> states = new HashMap<>();
-        links.values().forEach(link -> states.put(link.name(), LinkState.of(link)));
+        links.values().forEach(link -> states.put(link.name(), state(link)));
         return states;
     }
 

@@ -1,7 +1,9 @@
 package dev.holdfast.vrrp.engine.spec;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * All that the engine is to run on this host.
@@ -9,16 +11,29 @@ import java.util.List;
  * @param instances names are unique, and so are (interface, family, virtual router id)
  * @param groups which of them move together
  * @param startupDelay how long after the first {@code VrrpEngine.apply} all instances only listen, 0 or more; ignored once it has ended
+ * @param linkDelays by the name of the interface
  */
-public record EngineSpec(List<InstanceSpec> instances, List<GroupSpec> groups, Duration startupDelay) {
+public record EngineSpec(
+        List<InstanceSpec> instances,
+        List<GroupSpec> groups,
+        Duration startupDelay,
+        Map<String, LinkDelay> linkDelays) {
     public EngineSpec {
         instances = List.copyOf(instances);
         groups = List.copyOf(groups);
+        linkDelays = Map.copyOf(linkDelays);
+    }
+
+    /** The delays, each {@linkplain LinkDelay#limitedFor limited} by the instances on its interface. */
+    public Map<String, LinkDelay> effectiveLinkDelays() {
+        Map<String, LinkDelay> limited = new HashMap<>(linkDelays);
+        instances.forEach(spec -> limited.computeIfPresent(spec.interfaceName(), (_, delay) -> delay.limitedFor(spec)));
+        return limited;
     }
 
     /** Instances without groups or a start-up delay. */
     public static EngineSpec of(List<InstanceSpec> instances) {
-        return new EngineSpec(instances, List.of(), Duration.ZERO);
+        return new EngineSpec(instances, List.of(), Duration.ZERO, Map.of());
     }
 
     /**

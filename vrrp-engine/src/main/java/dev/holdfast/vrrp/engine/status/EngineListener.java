@@ -20,6 +20,13 @@ public interface EngineListener {
     void stateChanged(InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail);
 
     /**
+     * Another host acted as MASTER too, and has been quiet for some seconds. The instance stayed MASTER all the time.
+     *
+     * @param instance the instance
+     */
+    default void rivalGone(InstanceSpec instance) {}
+
+    /**
      * A sync group as a whole changed its state, after its members did.
      *
      * @param group the group's name

@@ -6,6 +6,8 @@ import dev.holdfast.vrrp.engine.netlink.Link;
 public enum LinkState {
     /** Up, and what is below it (cable, peer, lower device) is up too. */
     UP("up"),
+    /** Up, but not yet for as long as its up delay. */
+    COMING_UP("waiting for its up delay"),
     /** The administrator wants it up, but it can't carry frames. */
     NO_CARRIER("no carrier"),
     /** The administrator has it down. */

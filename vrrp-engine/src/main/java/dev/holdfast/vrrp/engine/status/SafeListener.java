@@ -18,6 +18,11 @@ public record SafeListener(EngineListener delegate) implements EngineListener {
     }
 
     @Override
+    public void rivalGone(InstanceSpec instance) {
+        safely(() -> delegate.rivalGone(instance));
+    }
+
+    @Override
     public void groupChanged(String group, VrrpState from, VrrpState to) {
         safely(() -> delegate.groupChanged(group, from, to));
     }
