@@ -249,7 +249,7 @@ final class SwarmTrial {
     }
 
     private String secondInstance(Dockerd engine) {
-        return "instances.VI_2 { interface = %s, virtual-router-id = %d, priority = %d, advert-interval = 500ms, addresses = [\"%s/24\"] }"
+        return "instances.VI_2 { version = 3, interface = %s, virtual-router-id = %d, priority = %d, advert-interval = 500ms, addresses = [\"%s/24\"] }"
                 .formatted(
                         engine.host().interfaceName(),
                         Router.ID + 1,
