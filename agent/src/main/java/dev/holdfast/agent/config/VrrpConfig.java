@@ -45,6 +45,9 @@ public record VrrpConfig(
      */
     private static final long ADVERTS_OF_BUSY_HOST = 5000;
 
+    /** Above this many adverts per second, the start gets a {@link #skew}. One instance never has as many. */
+    private static final long ADVERTS_FOR_SKEW = 100;
+
     private static final int HIGHEST_PRIORITY = 255;
     private static final Duration SKEW_PER_PRIORITY = Duration.ofMillis(4);
 
@@ -70,22 +73,24 @@ public record VrrpConfig(
                 groups.stream()
                         .map(group -> new GroupSpec(group.name(), group.members()))
                         .toList(),
-                isBusy() ? startupDelay.plus(skew()) : startupDelay,
+                advertsPerSecond() > ADVERTS_FOR_SKEW ? startupDelay.plus(skew()) : startupDelay,
                 linkDelays);
     }
 
     /** Whether the instances send so many adverts per second that the code needs a warm-up. */
     public boolean isBusy() {
+        return advertsPerSecond() > ADVERTS_OF_BUSY_HOST;
+    }
+
+    private long advertsPerSecond() {
         return instances.stream()
-                        .mapToLong(instance ->
-                                1_000 / instance.spec().advertInterval().toMillis())
-                        .sum()
-                > ADVERTS_OF_BUSY_HOST;
+                .mapToLong(instance -> 1_000 / instance.spec().advertInterval().toMillis())
+                .sum();
     }
 
     /**
-     * An extra startup delay that is longer for lower priorities. Hosts that start together can become ready more than
-     * one short Master_Down_Interval apart. Without the delay, a low-priority host could take all addresses and lose
+     * An extra startup delay that is longer for lower priorities. Hosts that start together can become ready further apart
+     * than their Skew_Times, 39 ms for 100 priorities at 100 ms. Without the delay, a low-priority host could take all addresses and lose
      * them again at once.
      */
     private Duration skew() {

@@ -32,6 +32,7 @@ class VrrpConfigTest {
         assertThat(startupDelay(255, 10)).isZero();
         assertThat(startupDelay(200, 10)).isEqualTo(Duration.ofMillis(220));
         assertThat(startupDelay(100, 10)).isEqualTo(Duration.ofMillis(620));
-        assertThat(startupDelay(100, 100)).isZero();
+        assertThat(startupDelay(100, 100)).isEqualTo(Duration.ofMillis(620));
+        assertThat(startupDelay(100, 4000)).isZero();
     }
 }
