@@ -23,7 +23,6 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
@@ -76,7 +75,8 @@ final class TlsIdentity {
                     .build(new JcaContentSignerBuilder("SHA256withECDSA").build(authority));
             return (X509Certificate) CertificateFactory.getInstance("X.509")
                     .generateCertificate(new java.io.ByteArrayInputStream(holder.getEncoded()));
-        } catch (OperatorCreationException | java.io.IOException e) {
+        } catch (Exception e) {
+            // If this named an exception of Bouncy Castle, each command would verify its signed jar at the start.
             throw new GeneralSecurityException("cannot create a certificate", e);
         }
     }

@@ -18,11 +18,6 @@ public final class StartUpMemory {
     private static final String ANONYMOUS = "Anonymous:";
     private static final Set<String> READ_ONLY = Set.of("r--p", "r--s", "r-xp");
     private static final int MADV_DONTNEED = 4;
-    private static final int MADV_NOHUGEPAGE = 15;
-    private static final int MADV_DONTDUMP = 16;
-
-    /** What one fault may bring back, in bytes. Linux would map 64 KB around it, which soon adds up to the whole file. */
-    static final int PIECE = 8 << 10;
 
     private final List<Mapping> mappings;
 
@@ -35,28 +30,7 @@ public final class StartUpMemory {
      * @throws IOException if the system does not tell what is mapped
      */
     public StartUpMemory(String... suffixes) throws IOException {
-        List<String> smaps = Files.readAllLines(SMAPS, StandardCharsets.ISO_8859_1);
-        mappings = untouched(smaps, suffixes);
-        long piece = piece(smaps);
-        for (Mapping mapping : mappings) {
-            // Otherwise one access maps a 2 MB huge page. Fails without harm if the kernel has no huge pages.
-            boolean _ = Libc.madvise(mapping.start(), mapping.end() - mapping.start(), MADV_NOHUGEPAGE);
-            // A fault stays within its mapping, and neighbours with different flags are different mappings.
-            // This flag changes nothing else: a core dump leaves such pages out anyway.
-            for (long at = mapping.start() & -piece; at + 2 * piece <= mapping.end(); at += 2 * piece) {
-                boolean _ = Libc.madvise(at + piece, piece, MADV_DONTDUMP);
-            }
-        }
-    }
-
-    /** {@return {@link #PIECE}, or one page if that is larger} A Raspberry Pi 5 has pages of 16 KB. */
-    static long piece(List<String> smaps) {
-        for (String line : smaps) {
-            if (line.startsWith("KernelPageSize:")) {
-                return Math.max(PIECE, Long.parseLong(line.replaceAll("\\D", "")) << 10);
-            }
-        }
-        return PIECE;
+        mappings = untouched(Files.readAllLines(SMAPS, StandardCharsets.ISO_8859_1), suffixes);
     }
 
     /** Releases the resident pages. {@return the size of the released mappings in bytes; 0 if the kernel refuses} */

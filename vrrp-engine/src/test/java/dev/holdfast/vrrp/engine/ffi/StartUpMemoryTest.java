@@ -33,15 +33,8 @@ class StartUpMemoryTest {
             assertThat(new StartUpMemory(".startup").giveBack()).isEqualTo(SIZE);
             assertThat(residentKib()).isZero();
             assertThat(map.get(ValueLayout.JAVA_BYTE, SIZE / 2)).isEqualTo((byte) 7);
-            assertThat(residentKib()).as("after one use").isBetween(1L, StartUpMemory.PIECE / 1024L);
             assertThat(sum(map)).isEqualTo(7L * SIZE / 4096);
         }
-    }
-
-    @Test
-    void aPieceIsAtLeastOnePage() {
-        assertThat(StartUpMemory.piece(List.of("KernelPageSize:        4 kB"))).isEqualTo(8 << 10);
-        assertThat(StartUpMemory.piece(List.of("KernelPageSize:       16 kB"))).isEqualTo(16 << 10);
     }
 
     @Test
