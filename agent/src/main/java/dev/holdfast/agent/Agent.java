@@ -88,8 +88,6 @@ public final class Agent {
     /** How long all hooks together may run when the agent stops. */
     private static final Duration STOP_HOOKS_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final int REHEARSALS_TO_PAGE_IN = 3;
-
     /** Enough rehearsals for the JIT compiler to finish in the background. */
     private static final int REHEARSALS_UNTIL_COMPILED = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
 
@@ -286,9 +284,10 @@ public final class Agent {
         }
     }
 
-    /** Loads the code for a take-over into memory. Blocks for some milliseconds. */
-    void rehearse() {
-        engine.rehearse(REHEARSALS_TO_PAGE_IN);
+    /** Whether no instance sends more than one advert a second. */
+    boolean advertisesSlowly() {
+        return config.vrrp().specs().stream()
+                .allMatch(spec -> spec.advertInterval().toSeconds() >= 1);
     }
 
     /** Reads the configuration again and applies it. If it is invalid, logs all faults and changes nothing. */

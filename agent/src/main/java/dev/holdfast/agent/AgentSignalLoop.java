@@ -46,7 +46,7 @@ final class AgentSignalLoop {
         StartCache.warningIfUnused(
                         Path.of(System.getProperty("java.library.path", "")), System.getProperty("java.vm.info", ""))
                 .ifPresent(LOG::warn);
-        StartCache.releasePagesRegularly(agent::rehearse);
+        HeapTrimmer.start(agent::advertisesSlowly);
         SystemdNotifier systemd =
                 SystemdNotifier.of(System.getenv(), ProcessHandle.current().pid());
         try (SystemdWatchdog watchdog = SystemdWatchdog.start(

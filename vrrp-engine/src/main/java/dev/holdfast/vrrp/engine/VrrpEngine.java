@@ -132,7 +132,7 @@ public final class VrrpEngine implements AutoCloseable {
      * Runs dummy take-overs on a link that does not exist, so that the code is loaded, compiled and in memory. It runs on
      * the calling thread. A refused system call ends it without harm.
      *
-     * @param takeOvers how many: {@link #REHEARSALS_TO_COMPILE}, or a few to page the code in again
+     * @param takeOvers how many, usually {@link #REHEARSALS_TO_COMPILE}
      */
     public void rehearse(int takeOvers) {
         try {

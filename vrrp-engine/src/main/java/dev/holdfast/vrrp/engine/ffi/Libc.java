@@ -61,7 +61,6 @@ public final class Libc {
     private static final MethodHandle TIMERFD_SETTIME = linkForPackets("timerfd_settime");
 
     // No caller needs errno from these, so they use the signature without it.
-    private static final MethodHandle MADVISE = linkForPackets("madvise");
     private static final MethodHandle SIGNAL = linkForPackets("signal");
     private static final MethodHandle CLOCK_GETTIME = linkForPackets("clock_gettime");
 
@@ -260,15 +259,6 @@ public final class Libc {
     static boolean clockGettime(int clock, MemorySegment timespec) {
         try {
             return (int) (long) CLOCK_GETTIME.invokeExact((long) clock, address(timespec), 0L, 0L) == 0;
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
-    }
-
-    /** madvise(2); whether the kernel took the advice. */
-    static boolean madvise(long start, long size, int advice) {
-        try {
-            return (int) (long) MADVISE.invokeExact(start, size, (long) advice, 0L) == 0;
         } catch (Throwable t) {
             throw unexpected(t);
         }
