@@ -111,7 +111,7 @@ public final class Agent {
     private final FirewallProbes probes;
     private final StatusPageFeed statusFeed;
     private final ServerSentEvents streams;
-    private final Lazy<HttpPages> pages;
+    private final HttpPages pages;
     private final AtomicLong reloads = new AtomicLong();
     private final AtomicLong reloadsRefused = new AtomicLong();
     private volatile HoldfastConfig config;
@@ -138,7 +138,7 @@ public final class Agent {
         this.views = new StatusViews(this::status, () -> this.config, swarmPolls, this::otherAgents, this::members);
         this.statusFeed = new StatusPageFeed(views);
         this.streams = new ServerSentEvents(statusFeed);
-        this.pages = new Lazy<>(() -> new HttpPages(views, statusFeed, () -> this.config, () -> applied));
+        this.pages = new HttpPages(views, statusFeed, () -> this.config, () -> applied);
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, this::scriptsMayForce);
         this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish, notifier::rivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
@@ -223,7 +223,7 @@ public final class Agent {
         control = ControlServer.open(
                 runDir,
                 ControlCommands.handlers(views, () -> config, engine, swarm, swarmPolls, peers, probes, this::reload));
-        http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages.get(), streams);
+        http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages, streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);
         views.start();
@@ -338,7 +338,7 @@ public final class Agent {
         applySwarmAndPeers(next);
         if (http != null && !before.http().equals(next.http())) {
             http.close();
-            http = new HttpApi(next.http().listen(), next.http().allowedHosts(), pages.get(), streams);
+            http = new HttpApi(next.http().listen(), next.http().allowedHosts(), pages, streams);
         }
         LogSetup.apply(next.log(), Path.of(loaded.positions().file()));
         reloads.incrementAndGet();

@@ -5,6 +5,7 @@ import dev.holdfast.agent.http.HttpApi.Pages;
 import dev.holdfast.agent.metrics.AgentMetrics;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** What the agent answers over HTTP: health, readiness, metrics, and the status as JSON. */
 final class HttpPages implements Pages {
@@ -14,23 +15,24 @@ final class HttpPages implements Pages {
     private final StatusViews views;
     private final StatusPageFeed statusFeed;
     private final BooleanSupplier ready;
-    private final Lazy<AgentMetrics> metrics;
+    private final Supplier<HoldfastConfig> config;
+private @Nullable AgentMetrics meters;
 
     /** @param ready whether the engine runs what is configured */
     HttpPages(StatusViews views, StatusPageFeed statusFeed, Supplier<HoldfastConfig> config, BooleanSupplier ready) {
         this.views = views;
         this.statusFeed = statusFeed;
         this.ready = ready;
-        this.metrics = new Lazy<>(() -> new AgentMetrics(
-                views::snapshot,
-                new ClusterProblemsCache(() -> views.all().orElseThrow()),
-                () -> config.get().http().keepalivedMetrics()));
+        this.config = config; }
+
+/** Made at the first scrape, because many hosts never get one. */
+private synchronized AgentMetrics meters() { if (meters == null) { meters = new AgentMetrics(views::snapshot, new ClusterProblemsCache(() -> views.all().orElseThrow()), () -> config.get().http().keepalivedMetrics()); } return meters;
     }
 
     @Override
     public Page metrics() {
         return new Page(
-                200, "text/plain; version=0.0.4; charset=utf-8", metrics.get().scrape());
+                200, "text/plain; version=0.0.4; charset=utf-8", meters().scrape());
     }
 
     @Override

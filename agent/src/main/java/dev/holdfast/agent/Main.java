@@ -18,13 +18,6 @@ public final class Main {
 
     /** Runs the command and exits. */
     public static void main(String[] args) {
-        if (args.length > 0 && args[0].equals("run")) {
-            // Another thread links the system calls while this one reads the configuration.
-            Thread.ofPlatform().daemon().name("link").start(() -> {
-                Libc.load();
-                long _ = BootClock.nanos();
-            });
-        }
         PrintWriter out = new PrintWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8));
         PrintWriter err = new PrintWriter(new OutputStreamWriter(System.err, StandardCharsets.UTF_8));
         ExitCode code = run(out, err, args);

@@ -43,7 +43,7 @@ final class PeerChannelWiring implements AutoCloseable {
      *
      * @param master whether this host is MASTER of anything
      * @param healer empty while the Swarm is not watched
-     * @param managers answers requests about the managers of the Swarm
+     * @param managers answers requests about the managers of the Swarm, for the status and for test packets
      * @param host has the member list and the agents' keys
      */
     PeerChannelWiring(

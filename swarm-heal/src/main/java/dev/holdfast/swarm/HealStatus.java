@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param stateVersion how new this node's copy of the cluster is
  * @param outage what the services have lost since there is no leader; null unless this host is MASTER and has no leader
  * @param services their health; null without a leader
- * @param cure the plan for services that run but are unreachable from this host
+ * @param cure the plan for what this agent's force has left broken
  * @param cures how often this process ran each action; absent is zero
  * @param diagnosis a known problem of this node and its fix, or null
  * @param conditions the conditions for a force and their results; empty unless this host is MASTER and has no leader

@@ -99,7 +99,7 @@ public final class Cli {
                 "heal quorum",
                 new HealPolicyCommand(output, "quorum", "Heals only when a majority of the agents agrees."));
         commands.put("heal now", new HealNowCommand(output));
-        commands.put("completion bash", new CompletionCommand(output, () -> root(_ -> true)));
+        commands.put("completion bash", new CompletionCommand(output, this::root));
     }
 
     /** Creates the commands with this process's terminal, if it has one. */
@@ -128,7 +128,7 @@ public final class Cli {
     public ExitCode run(String... args) {
         try {
             List<String> words = expandShortcuts(List.of(args));
-            CommandLine root = new CommandLine(root(words.getFirst().equals("run") ? "run"::equals : _ -> true));
+            CommandLine root = new CommandLine(root());
             requireCommand(root, words);
             return execute(root.parseArgs(words.toArray(String[]::new)));
         } catch (ParameterException e) {
@@ -218,17 +218,13 @@ public final class Cli {
         };
     }
 
-    /** Builds only the wanted commands. Each takes time, so {@code run} builds no others. */
-    private CommandSpec root(Predicate<String> wanted) {
+    private CommandSpec root() {
         CommandSpec root = CommonOptions.command(
                         "holdfast",
                         "Keeps a virtual IP on exactly one healthy host, and heals a Docker Swarm that lost its quorum.")
                 .addOption(CommonOptions.flag(VERSION, "the same as version"));
         Map<String, CommandSpec> groups = new LinkedHashMap<>(Map.of("", root));
         commands.forEach((name, command) -> {
-            if (!wanted.test(name)) {
-                return;
-            }
             List<String> words = List.of(name.split(" ", -1));
             String group = words.size() == 1 ? "" : words.getFirst();
             CommandSpec parent = groups.get(group);

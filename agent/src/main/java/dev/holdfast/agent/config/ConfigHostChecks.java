@@ -309,8 +309,7 @@ public final class ConfigHostChecks {
         /** A path through which a non-root user can change what the command runs; empty if there is none. */
         Optional<UnsafeScriptPath> findUnsafePath(Command command);
 
-        /** The beginning of the file; empty if it can't be read or is not there. */
-        Optional<String> beginningOf(Path path);
+        
 
         /** The host that this process runs on. */
         static Host ofThisHost() {
@@ -319,7 +318,6 @@ public final class ConfigHostChecks {
 
         /** Uses the JDK, /sys and the name service. */
         final class ThisHost implements Host {
-            private static final int HEAD_BYTES = 64 * 1024;
             private static final Path SYS_CLASS_NET = Path.of("/sys/class/net");
 
             private ThisHost() {}
@@ -388,17 +386,7 @@ public final class ConfigHostChecks {
                 return UnsafeScriptPath.of(command);
             }
 
-            @Override
-            public Optional<String> beginningOf(Path path) {
-                if (!Files.isRegularFile(path)) {
-                    return Optional.empty();
-                }
-                try (var in = Files.newInputStream(path)) {
-                    return Optional.of(new String(in.readNBytes(HEAD_BYTES), StandardCharsets.ISO_8859_1));
-                } catch (IOException e) {
-                    return Optional.empty();
-                }
-            }
+            
         }
     }
 }

@@ -73,10 +73,7 @@ public record HoldfastConfig(
             seeds = List.copyOf(seeds);
         }
 
-        /** Without seeds, and with the default for signing. */
-        public PeersConfig(InetSocketAddress listen, List<ClusterSecret> secrets, List<InetSocketAddress> agents) {
-            this(listen, secrets, agents, List.of(), SignAdverts.AUTO);
-        }
+        
 
         /** {@return whether there is a channel} */
         public boolean isOn() {

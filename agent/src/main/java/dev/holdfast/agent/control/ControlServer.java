@@ -43,7 +43,10 @@ public final class ControlServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlServer.class);
 
-    /** Carries out one command. */
+    /** By default, Jackson would cache thousands of field names that clients invent. */
+private static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build());
+
+/** Carries out one command. */
     @FunctionalInterface
     public interface Handler {
         /**
@@ -64,13 +67,7 @@ public final class ControlServer implements AutoCloseable {
     private final Map<Path, Listener> listeners = new HashMap<>();
     private final Duration clientTimeout;
 
-    /** By default, Jackson would cache thousands of field names that clients invent. */
-    private static final class Requests {
-        // In a class of its own, so that the first advert does not wait for Jackson.
-        static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder()
-                .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-                .build());
-    }
+    
 
     private ControlServer(Duration clientTimeout) {
         this.clientTimeout = clientTimeout;
@@ -184,7 +181,7 @@ public final class ControlServer implements AutoCloseable {
 
     private static byte[] answer(Map<String, Answerer> commands, String line) {
         try {
-            JsonNode request = Requests.JSON.readTree(line);
+            JsonNode request = JSON.readTree(line);
             String command = request.path("command").asText();
             Answerer answerer = commands.get(command);
             if (answerer == null) {

@@ -20,15 +20,13 @@ import java.util.function.Predicate;
  * @param found other possible agents, which can be asked but do not count
  * @param configured how many agents count, this one included
  * @param members the other members
- * @param own this agent's address in the configuration; empty if it is not listed
  */
 record ConfiguredPeers(
         Set<InetSocketAddress> counting,
         Set<InetSocketAddress> found,
         int configured,
-        List<Member> members,
-        Optional<InetSocketAddress> own) {
-    static final ConfiguredPeers EMPTY = new ConfiguredPeers(Set.of(), Set.of(), 0, List.of(), Optional.empty());
+        List<Member> members) {
+    static final ConfiguredPeers EMPTY = new ConfiguredPeers(Set.of(), Set.of(), 0, List.of());
 
     ConfiguredPeers {
         counting = Set.copyOf(counting);
@@ -72,8 +70,7 @@ record ConfiguredPeers(
                 counting,
                 found,
                 (config.agents().isEmpty() ? members.size() : counting.size()) + 1,
-                members,
-                named.stream().filter(isSelf).findFirst());
+                members);
     }
 
     /** {@return all addresses to connect to} */

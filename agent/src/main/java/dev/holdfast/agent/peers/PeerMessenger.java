@@ -339,28 +339,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                                 && configuredPeers.counting().contains(state.address()));
     }
 
-    @Override
-    public Roster roster() {
-        PeerChannel open = channel;
-        Settings current = settings;
-        ConfiguredPeers known = configuredPeers;
-        if (open == null || current == null) {
-            return Roster.NONE;
-        }
-        List<String> silent = PeerStatusRows.of(open.peers(), known, reports.all(), System.nanoTime()).stream()
-                .filter(peer -> peer.counts() && !hasRecentReport(peer))
-                .map(peer -> (peer.name().isEmpty() ? peer.address() : peer.name())
-                        + (peer.reason().isEmpty() ? "" : " (" + peer.reason() + ")"))
-                .toList();
-        return new Roster(
-                current.node(),
-                known.own().map(own -> own.getAddress().getHostAddress()).orElse(""),
-                silent);
-    }
-
-    private static boolean hasRecentReport(PeersStatus.Peer peer) {
-        return peer.heardSecondsAgo().orElse(Long.MAX_VALUE) <= SwarmSnapshot.MAX_AGE.toSeconds();
-    }
+    
 
     @Override
     public String agentAt(Endpoint manager) {

@@ -23,7 +23,7 @@ public final class PeerReports {
     private static final Duration MAX_TRANSIT_TIME = Duration.ofSeconds(1);
 
     /** A host can take several minutes to shut down, mainly because of its Docker engine. */
-    public static final Duration GOODBYE_VALIDITY = Duration.ofMinutes(5);
+    static final Duration GOODBYE_VALIDITY = Duration.ofMinutes(5);
 
     /** An engine is usually back within this time after an upgrade or restart. */
     private static final Duration ENGINE_RESTART_TIME = Duration.ofMinutes(3);

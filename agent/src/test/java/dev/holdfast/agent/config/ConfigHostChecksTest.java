@@ -113,10 +113,7 @@ class ConfigHostChecksTest {
                     : Optional.empty();
         }
 
-        @Override
-        public Optional<String> beginningOf(Path path) {
-            return Optional.ofNullable(programs.get(path));
-        }
+        
     }
 
     private static LoadedConfig loaded() throws ConfigException {
@@ -245,7 +242,6 @@ class ConfigHostChecksTest {
         assertThat(host.hasFile(Path.of("/bin/sh"))).isTrue();
         assertThat(host.hasFile(Path.of("/bin"))).isFalse();
         assertThat(host.canExecute(Path.of("/bin/sh"))).isTrue();
-        assertThat(host.beginningOf(Path.of("/dev/zero"))).isEmpty();
         assertThat(host.hasAddress(InetAddress.ofLiteral("192.0.2.1"))).isFalse();
     }
 }

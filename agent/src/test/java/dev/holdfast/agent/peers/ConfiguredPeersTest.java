@@ -3,6 +3,7 @@ package dev.holdfast.agent.peers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.agent.config.HoldfastConfig.SignAdverts;
 import dev.holdfast.swarm.peer.Member;
 import dev.holdfast.swarm.peer.MemberList;
 import java.net.InetAddress;
@@ -32,7 +33,7 @@ class ConfiguredPeersTest {
         PeersConfig config = new PeersConfig(
                 at("0.0.0.0"),
                 List.of(),
-                Arrays.stream(agents).map(ConfiguredPeersTest::at).toList());
+                Arrays.stream(agents).map(ConfiguredPeersTest::at).toList(), List.of(), SignAdverts.AUTO);
         MemberList list = members.isEmpty()
                 ? MemberList.EMPTY
                 : MemberList.EMPTY.join(
@@ -53,14 +54,12 @@ class ConfiguredPeersTest {
         ConfiguredPeers found = directory(List.of(), List.of(), "10.0.0.1", "10.0.0.2", "10.0.0.3");
         assertThat(found.configured()).isEqualTo(3);
         assertThat(found.counting()).containsExactlyInAnyOrder(at("10.0.0.2"), at("10.0.0.3"));
-        assertThat(found.own()).contains(at("10.0.0.1"));
     }
 
     @Test
     void whoeverIsNotOnItsOwnListCountsItselfAllTheSame() {
         ConfiguredPeers found = directory(List.of(), List.of(), "10.0.0.2", "10.0.0.3");
         assertThat(found.configured()).isEqualTo(3);
-        assertThat(found.own()).isEmpty();
     }
 
     @Test

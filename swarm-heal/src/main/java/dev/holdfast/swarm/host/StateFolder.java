@@ -96,9 +96,9 @@ public interface StateFolder {
     }
 
     /** Like {@link #load}, but logs a failure and returns null. For state that can be rebuilt. */
-    default <T> @Nullable T loadOrNull(String name, Class<T> type, DeserializationFeature... disabledChecks) {
+    default <T> @Nullable T loadOrNull(String name, Class<T> type) {
         try {
-            return load(name, type, disabledChecks);
+            return load(name, type);
         } catch (IOException e) {
             LOG.warn("Swarm: cannot read saved state: {}", e.toString());
             return null;

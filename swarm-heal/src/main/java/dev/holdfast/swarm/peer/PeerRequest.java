@@ -75,7 +75,7 @@ public sealed interface PeerRequest {
      * @param nodeId the node that would be forced
      * @param clusterId empty if not known
      * @param lineage how new its copy is
-     * @param agents how many agents its configuration names, itself included
+     * @param agents how many agents count for its majority, itself included
      */
     record Promise(
             String identity, long epoch, long called, String nodeId, String clusterId, StateVersion lineage, int agents)

@@ -15,7 +15,7 @@ public interface Peers {
      */
     record Heard(AgentReport report, long atNanos) {}
 
-    /** {@return how many agents the configuration names, this one included; 0 if there is no channel, or nobody is named} */
+    /** {@return how many agents count for a majority, this one included; 0 if there is no channel} */
     int configured();
 
     /** {@return whether the configuration has no channel} False while a channel is only closed, or not open yet. */
@@ -31,25 +31,7 @@ public interface Peers {
         return configured() > 0;
     }
 
-    /**
-     * The known agents.
-     *
-     * @param self this agent's name, empty if there is no channel
-     * @param address this agent's entry in the configured addresses; empty if it has none
-     * @param silent the others that count and are not heard now, by name or address, and why
-     */
-    record Roster(String self, String address, List<String> silent) {
-
-        public static final Roster NONE = new Roster("", "", List.of());
-
-        public Roster {
-            silent = List.copyOf(silent);
-        }
-    }
-
-    default Roster roster() {
-        return Roster.NONE;
-    }
+    
 
     /** {@return the latest report of every other agent that was ever heard since this one started, in the order of their names} */
     List<Heard> heard();

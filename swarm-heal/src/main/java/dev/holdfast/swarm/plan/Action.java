@@ -35,7 +35,7 @@ public enum Action implements LabelledEnum {
     /** The entry of a node is removed. */
     REMOVE;
 
-    /** Fixes for services that run but are unreachable. */
+    /** Repairs of what a force has broken, and those that stop nothing. */
     public static final Set<Action> CURES = Collections.unmodifiableSet(EnumSet.range(REVIVE_NETWORK, RESTART_ENGINE));
 
     /** Actions that maintain the nodes of a Swarm. */

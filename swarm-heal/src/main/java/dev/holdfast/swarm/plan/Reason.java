@@ -61,7 +61,7 @@ public enum Reason implements LabelledEnum {
     STALE_EVIDENCE("the data is too old"),
     AUTOLOCK("the swarm is autolocked; a force would fail and take the node out"),
     PEER_CHANNEL_MISSING("there is no channel between the agents"),
-    PEERS_TOO_FEW("policy quorum needs at least two agents that are named in the configuration"),
+    PEERS_TOO_FEW("policy quorum needs at least two agents; add one with holdfast join"),
     /** {@link HealMode#QUORUM}: two agents compute a majority from different numbers, or one is a copy of the other. */
     PEERS_DIFFER("the agents disagree about the list of agents"),
     NO_MAJORITY("no majority of the agents has promised not to force"),

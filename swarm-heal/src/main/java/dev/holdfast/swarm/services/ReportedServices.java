@@ -14,9 +14,9 @@ import java.util.stream.Collectors;
  * @param running the ids of the services that run somewhere
  * @param heard the ids of the nodes whose agents answer
  * @param unlisted those among them that list no services, so that the map applies
- * @param signed the reports that list services, so that the map does not apply to their hosts
+ * @param listing the reports that list services, so that the map does not apply to their hosts
  */
-public record ReportedServices(Set<String> running, Set<String> heard, Set<String> unlisted, List<AgentReport> signed) {
+public record ReportedServices(Set<String> running, Set<String> heard, Set<String> unlisted, List<AgentReport> listing) {
 
     /** No agent answers. */
     public static final ReportedServices NONE = of(List.of());

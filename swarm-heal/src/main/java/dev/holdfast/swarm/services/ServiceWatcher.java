@@ -568,7 +568,7 @@ public final class ServiceWatcher {
                 .map(node -> known.addresses().getOrDefault(node.getKey(), node.getKey()) + " " + node.getValue())
                 .sorted()
                 .toList();
-        Set<String> trusted = reported.signed().stream()
+        Set<String> trusted = reported.listing().stream()
                 .filter(report -> isFromItsNode(report, known))
                 .map(AgentReport::nodeId)
                 .collect(Collectors.toSet());
