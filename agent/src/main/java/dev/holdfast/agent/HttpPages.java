@@ -16,23 +16,30 @@ final class HttpPages implements Pages {
     private final StatusPageFeed statusFeed;
     private final BooleanSupplier ready;
     private final Supplier<HoldfastConfig> config;
-private @Nullable AgentMetrics meters;
+    private @Nullable AgentMetrics meters;
 
     /** @param ready whether the engine runs what is configured */
     HttpPages(StatusViews views, StatusPageFeed statusFeed, Supplier<HoldfastConfig> config, BooleanSupplier ready) {
         this.views = views;
         this.statusFeed = statusFeed;
         this.ready = ready;
-        this.config = config; }
+        this.config = config;
+    }
 
-/** Made at the first scrape, because many hosts never get one. */
-private synchronized AgentMetrics meters() { if (meters == null) { meters = new AgentMetrics(views::snapshot, new ClusterProblemsCache(() -> views.all().orElseThrow()), () -> config.get().http().keepalivedMetrics()); } return meters;
+    /** Made at the first scrape, because many hosts never get one. */
+    private synchronized AgentMetrics meters() {
+        if (meters == null) {
+            meters = new AgentMetrics(
+                    views::snapshot,
+                    new ClusterProblemsCache(() -> views.all().orElseThrow()),
+                    () -> config.get().http().keepalivedMetrics());
+        }
+        return meters;
     }
 
     @Override
     public Page metrics() {
-        return new Page(
-                200, "text/plain; version=0.0.4; charset=utf-8", meters().scrape());
+        return new Page(200, "text/plain; version=0.0.4; charset=utf-8", meters().scrape());
     }
 
     @Override

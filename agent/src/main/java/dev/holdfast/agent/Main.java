@@ -5,8 +5,6 @@ import dev.holdfast.agent.cli.Cli.ConfigSupplier;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.vrrp.engine.ffi.BootClock;
-import dev.holdfast.vrrp.engine.ffi.Libc;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;

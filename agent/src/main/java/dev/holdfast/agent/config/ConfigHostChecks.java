@@ -18,7 +18,6 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -309,8 +308,6 @@ public final class ConfigHostChecks {
         /** A path through which a non-root user can change what the command runs; empty if there is none. */
         Optional<UnsafeScriptPath> findUnsafePath(Command command);
 
-        
-
         /** The host that this process runs on. */
         static Host ofThisHost() {
             return new ThisHost();
@@ -385,8 +382,6 @@ public final class ConfigHostChecks {
             public Optional<UnsafeScriptPath> findUnsafePath(Command command) {
                 return UnsafeScriptPath.of(command);
             }
-
-            
         }
     }
 }

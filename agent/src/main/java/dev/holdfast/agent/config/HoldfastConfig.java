@@ -73,8 +73,6 @@ public record HoldfastConfig(
             seeds = List.copyOf(seeds);
         }
 
-        
-
         /** {@return whether there is a channel} */
         public boolean isOn() {
             return !secrets.isEmpty();

@@ -44,9 +44,11 @@ public final class ControlServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ControlServer.class);
 
     /** By default, Jackson would cache thousands of field names that clients invent. */
-private static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build());
+    private static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder()
+            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .build());
 
-/** Carries out one command. */
+    /** Carries out one command. */
     @FunctionalInterface
     public interface Handler {
         /**
@@ -66,8 +68,6 @@ private static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder().
 
     private final Map<Path, Listener> listeners = new HashMap<>();
     private final Duration clientTimeout;
-
-    
 
     private ControlServer(Duration clientTimeout) {
         this.clientTimeout = clientTimeout;

@@ -8,7 +8,6 @@ import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -22,10 +21,7 @@ import java.util.function.Predicate;
  * @param members the other members
  */
 record ConfiguredPeers(
-        Set<InetSocketAddress> counting,
-        Set<InetSocketAddress> found,
-        int configured,
-        List<Member> members) {
+        Set<InetSocketAddress> counting, Set<InetSocketAddress> found, int configured, List<Member> members) {
     static final ConfiguredPeers EMPTY = new ConfiguredPeers(Set.of(), Set.of(), 0, List.of());
 
     ConfiguredPeers {
@@ -67,10 +63,7 @@ record ConfiguredPeers(
                 || counting.stream().anyMatch(one -> one.getAddress().equals(address.getAddress())));
         // This agent counts itself even if it is not listed. Too high a count is safe; too low a count is not.
         return new ConfiguredPeers(
-                counting,
-                found,
-                (config.agents().isEmpty() ? members.size() : counting.size()) + 1,
-                members);
+                counting, found, (config.agents().isEmpty() ? members.size() : counting.size()) + 1, members);
     }
 
     /** {@return all addresses to connect to} */

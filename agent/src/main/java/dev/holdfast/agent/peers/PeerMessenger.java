@@ -14,7 +14,6 @@ import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.peer.RefusalLog.PeerCounters;
 import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.Member;
 import dev.holdfast.swarm.peer.MemberList;
@@ -338,8 +337,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                         .anyMatch(state -> agent.equals(state.name())
                                 && configuredPeers.counting().contains(state.address()));
     }
-
-    
 
     @Override
     public String agentAt(Endpoint manager) {

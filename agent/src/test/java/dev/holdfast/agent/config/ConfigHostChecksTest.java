@@ -112,8 +112,6 @@ class ConfigHostChecksTest {
                             command.program(), ScriptWritePolicy.GROUP, "the user ann can change it", "chown root it"))
                     : Optional.empty();
         }
-
-        
     }
 
     private static LoadedConfig loaded() throws ConfigException {

@@ -185,7 +185,11 @@ class HoconLoaderTest {
                         InetAddress.ofLiteral("fd00::72"),
                         InetAddress.ofLiteral("fd00::70")));
         PeersConfig peers = new PeersConfig(
-                new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PeersConfig.PORT), List.of(), List.of(), List.of(), HoldfastConfig.SignAdverts.AUTO);
+                new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PeersConfig.PORT),
+                List.of(),
+                List.of(),
+                List.of(),
+                HoldfastConfig.SignAdverts.AUTO);
         HttpConfig http =
                 new HttpConfig(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), List.of(), false);
         assertThat(loaded.config())

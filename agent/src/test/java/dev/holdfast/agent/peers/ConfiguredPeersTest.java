@@ -33,7 +33,9 @@ class ConfiguredPeersTest {
         PeersConfig config = new PeersConfig(
                 at("0.0.0.0"),
                 List.of(),
-                Arrays.stream(agents).map(ConfiguredPeersTest::at).toList(), List.of(), SignAdverts.AUTO);
+                Arrays.stream(agents).map(ConfiguredPeersTest::at).toList(),
+                List.of(),
+                SignAdverts.AUTO);
         MemberList list = members.isEmpty()
                 ? MemberList.EMPTY
                 : MemberList.EMPTY.join(

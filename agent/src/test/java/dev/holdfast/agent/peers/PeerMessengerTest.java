@@ -130,7 +130,12 @@ class PeerMessengerTest {
         links.get(index)
                 .apply(
                         NAMES.get(index),
-                        new PeersConfig(addresses.get(index), List.of(secrets), addresses, List.of(), HoldfastConfig.SignAdverts.AUTO),
+                        new PeersConfig(
+                                addresses.get(index),
+                                List.of(secrets),
+                                addresses,
+                                List.of(),
+                                HoldfastConfig.SignAdverts.AUTO),
                         List.of(),
                         Set.of());
     }
@@ -252,10 +257,14 @@ class PeerMessengerTest {
                 new PeersConfig(
                         new InetSocketAddress(port),
                         List.of(SECRET),
-                        List.of(new InetSocketAddress(HERE, port), new InetSocketAddress("127.0.0.2", port)), List.of(), HoldfastConfig.SignAdverts.AUTO),
+                        List.of(new InetSocketAddress(HERE, port), new InetSocketAddress("127.0.0.2", port)),
+                        List.of(),
+                        HoldfastConfig.SignAdverts.AUTO),
                 List.of(),
                 Set.of());
-        await().atMost(SOON).until(() -> link.status().peers().stream().anyMatch(peer -> peer.counts() && peer.reason().contains("self")));
+        await().atMost(SOON)
+                .until(() -> link.status().peers().stream()
+                        .anyMatch(peer -> peer.counts() && peer.reason().contains("self")));
         await().during(Duration.ofSeconds(3)).atMost(SOON).until(() -> link.configured() == 2);
     }
 

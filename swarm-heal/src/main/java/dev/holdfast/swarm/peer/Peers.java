@@ -31,8 +31,6 @@ public interface Peers {
         return configured() > 0;
     }
 
-    
-
     /** {@return the latest report of every other agent that was ever heard since this one started, in the order of their names} */
     List<Heard> heard();
 

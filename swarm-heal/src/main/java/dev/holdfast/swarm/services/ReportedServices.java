@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
  * @param unlisted those among them that list no services, so that the map applies
  * @param listing the reports that list services, so that the map does not apply to their hosts
  */
-public record ReportedServices(Set<String> running, Set<String> heard, Set<String> unlisted, List<AgentReport> listing) {
+public record ReportedServices(
+        Set<String> running, Set<String> heard, Set<String> unlisted, List<AgentReport> listing) {
 
     /** No agent answers. */
     public static final ReportedServices NONE = of(List.of());
