@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -114,6 +116,40 @@ class SeedConfigurationsTest {
                                 "\t\t10.0.1.64\n", "\t\t10.0.1.63\n")
                         .apply(backup));
         electsInOrder(lab, "Postgres_VIP", "10.0.2.100", List.of(a, b, c));
+    }
+
+    @Test
+    void postgresAsPublishedHandsOverFromUnicastToMulticast(Lab lab) throws IOException {
+        AgentProcess a = AgentProcess.startWithKeepalivedConf(
+                lab.host("pg1", "ens18", "10.0.1.62/8"), seed("postgres-master.conf"));
+        String published = replacing(
+                        "\tunicast_src_ip 10.0.1.63\n\tunicast_peer {\n\t\t10.0.1.62\n\t\t10.0.1.64\n\t}\n", "")
+                .apply(seed("postgres-backup.conf"));
+        AgentProcess b = AgentProcess.startWithKeepalivedConf(lab.host("pg2", "ens18", "10.0.1.63/8"), published);
+        b.awaitVrrpState("Postgres_VIP", "BACKUP", ELECTION);
+        assertThat(a.command("handover")).contains("10.0.1.63");
+        electsInOrder(lab, "Postgres_VIP", "10.0.2.100", List.of(b, a));
+    }
+
+    @Test
+    @Tag("soak")
+    void afterASplitTheCloudHookOfTheMasterRunsLast(Lab lab) throws IOException {
+        List<Host> hosts =
+                List.of(lab.host("a", "eth0", "172.26.100.11/20"), lab.host("b", "eth0", "172.26.100.12/20"));
+        Host winner = hosts.getFirst();
+        Path provider = winner.write("provider", "");
+        for (Host host : hosts) {
+            Path hook = host.writeScript("route", "#!/bin/sh\nprintf " + host.name() + " >> " + provider + "\n");
+            String lines = "priority %d\nnotify_master %s root\nnotify_master_rx_lower_pri %s root"
+                    .formatted(host.equals(winner) ? 100 : 90, hook, hook);
+            AgentProcess.startWithKeepalivedConf(
+                    host, replacing("priority 100", lines).apply(seed("minimal.conf")));
+            lab.awaitSoleHolder(winner, "172.26.100.100", ELECTION);
+        }
+        hosts.getLast().link().cut();
+        await().atMost(ELECTION).untilAsserted(() -> assertThat(provider).hasContent("ab"));
+        hosts.getLast().link().mend();
+        await().atMost(ELECTION).untilAsserted(() -> assertThat(provider).hasContent("aba"));
     }
 
     @Test

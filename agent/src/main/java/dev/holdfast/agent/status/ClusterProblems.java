@@ -354,7 +354,7 @@ public final class ClusterProblems {
                 .orElse("");
     }
 
-    /** A multicast BACKUP hears a unicast MASTER, so this mistake stays hidden until the roles change. */
+    /** A mix works only where multicast gets through, and that stays hidden until the roles change. */
     private void checkTransports(SharedAddresses shared) {
         Map<Boolean, List<Member>> unicast = shared.members().stream()
                 .collect(Collectors.partitioningBy(m -> m.text("transport").equals("unicast")));

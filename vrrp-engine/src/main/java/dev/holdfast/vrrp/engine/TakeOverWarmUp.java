@@ -84,7 +84,6 @@ final class TakeOverWarmUp implements AutoCloseable {
             return self.family();
         }
 
-        /** Unicast, because joining a group needs a real link. */
         InstanceSpec spec() {
             return InstanceSpec.builder(LINK, LINK, VRID)
                     .version(version)

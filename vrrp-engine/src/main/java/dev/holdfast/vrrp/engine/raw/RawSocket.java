@@ -49,6 +49,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     final MemorySegment buffer = arena.allocate(MAX_DATAGRAM, 8);
     final ByteBuffer bytes = buffer.asByteBuffer();
     private final Set<IpAddress> joined = new HashSet<>();
+    private boolean sendOnly;
 
     /** @param fd the socket, or -errno, which {@link #open} checks */
     RawSocket(Libc libc, int fd, int ifindex) {
@@ -115,6 +116,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
      */
     public static RawSocket openToSend(Libc libc, IpFamily family, int ifindex) {
         RawSocket socket = open(libc, family, ifindex);
+        socket.sendOnly = true;
         try {
             SystemCallException.check("the raw socket cannot be given a filter", Bpf.attach(libc, socket.fd, Bpf.DROP));
             if (family == IpFamily.IPV6) {
@@ -138,11 +140,14 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     }
 
     /**
-     * Joins these groups and leaves all others. It is safe to call again.
+     * Joins these groups and leaves all others. It is safe to call again. A send-only socket joins none.
      *
      * @throws SystemCallException if the kernel refuses
      */
     public final void hear(Set<IpAddress> groups) {
+        if (sendOnly) {
+            return;
+        }
         for (IpAddress group : groups) {
             if (!joined.contains(group)) {
                 SystemCallException.check("the group " + group + " cannot be joined", membership(group, true));
