@@ -360,7 +360,7 @@ final class HealCycle {
             return HealOutcome.refused(cancelReason);
         }
         // Only log it: the journal already has the attempt.
-        recorder.decided(decided, snapshot.state(), false);
+        recorder.decided(decided, snapshot.state(), /* enabled= */ false, /* everInSwarm= */ true);
         updateStatus.run();
         InetAddress address = InetAddress.ofLiteral(decided.subject());
         return call(

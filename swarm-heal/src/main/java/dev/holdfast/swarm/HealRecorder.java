@@ -109,14 +109,16 @@ final class HealRecorder {
     }
 
     /** Records a decision if it is new. */
-    void decided(Plan decided, @Nullable SwarmState state, boolean enabled) {
+    void decided(Plan decided, @Nullable SwarmState state, boolean enabled, boolean everInSwarm) {
         boolean isNew = firstDecision || !decided.sameAs(plan);
         plan = decided;
         firstDecision = false;
         if (!isNew) {
             return;
         }
-        if (decided instanceof Plan.Nothing) {
+        // Docker and a Swarm are optional, so a host that never had them lacks nothing.
+        boolean beforeSwarm = !everInSwarm && (decided.reason() == Reason.ENGINE_DOWN || decided.reason() == Reason.NOT_IN_SWARM);
+        if (decided instanceof Plan.Nothing || beforeSwarm) {
             LOG.info("Swarm: nothing to do: {} [{}]", decided.explanation(), decided.reasonLabel());
         } else {
             LOG.warn("Swarm: {}: {} [{}]", decided.kind(), decided.explanation(), decided.reasonLabel());

@@ -217,7 +217,8 @@ public final class SwarmHealer implements AutoCloseable {
             // This host became MASTER during the poll.
             plan = new Plan.Wait(Reason.FIRST_LOOK, "", clock.nanos());
         }
-        recorder.decided(plan, engine.state(), settings.config().enabled());
+        Poll poll = engine.latest();
+        recorder.decided(plan, engine.state(), settings.config().enabled(), poll != null && poll.everInSwarm());
         status = buildStatus();
         maintain();
         return pause(plan).toNanos();

@@ -3,6 +3,10 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.EngineReplies;
 import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
@@ -1157,5 +1161,41 @@ class SwarmHealerTest {
         assertThat(Thread.getAllStackTraces().keySet())
                 .extracting(Thread::getName)
                 .doesNotContain("swarm-healer");
+    }
+
+    @Test
+    void aMissingEngineOrSwarmIsAWarningOnlyOnAHostThatWasInASwarm() throws IOException {
+        Thread test = Thread.currentThread();
+        ListAppender<ILoggingEvent> warnings = new ListAppender<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                if (test.equals(Thread.currentThread()) && event.getLevel().equals(Level.WARN)) {
+                    super.append(event);
+                }
+            }
+        };
+        warnings.start();
+        Logger log = (Logger) SwarmHealer.LOG;
+        Level before = log.getLevel();
+        log.setLevel(Level.WARN);
+        log.addAppender(warnings);
+        try {
+            Rig rig = new Rig(stateDir);
+            rig.engine = Swarms::down;
+            rig.master();
+            rig.runSeconds(10);
+            rig.engine = Swarms::inactive;
+            rig.runSeconds(10);
+            assertThat(warnings.list).isEmpty();
+
+            rig.engine = () -> Swarms.hasLeader(2, 1);
+            rig.runSeconds(10);
+            rig.engine = Swarms::down;
+            rig.runSeconds(10);
+            assertThat(warnings.list.toString()).contains("[engine-down]");
+        } finally {
+            log.detachAppender(warnings);
+            log.setLevel(before);
+        }
     }
 }
