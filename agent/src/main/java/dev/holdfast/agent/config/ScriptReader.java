@@ -51,6 +51,8 @@ final class ScriptReader {
             Pattern.compile("if|then|elif|else|while|until|do|export|local|readonly|declare|[!{]");
     private static final Pattern SHELL = Pattern.compile("(ba|da|a|k|z)?sh");
     private static final Pattern INTERPRETER = Pattern.compile("\\.|source|(python|perl|ruby|php|node|lua)[\\d.]*");
+    private static final Pattern STARTS_UNIT = Pattern.compile("\\b(systemctl|service) .*\\b(re)?start\\b");
+    private static final Pattern UNIT_COMMAND = Pattern.compile("^\\s*+(?:Exec\\w++|Environment)\\s*+=[-@+!:\\s]*+(.*)");
     private static final Pattern TAKES_CODE = Pattern.compile(SHELL + "|eval|trap|su|runuser|ssh|flock|at|xargs");
     private static final Pattern PIPES_CODE =
             Pattern.compile("(?<!\\|)\\|\\s*+(sudo )?(\\S*/)?(" + TAKES_CODE + ")\\b");
@@ -65,6 +67,9 @@ final class ScriptReader {
 
     /** A check is read before each run, and a monitoring plug-in has thousands of lines. */
     private static final Pattern WORTH_READING = Pattern.compile("(?i)/\\w|\\.sh\\b|force|eepalive");
+
+    /** Where administrators put their own units. */
+    private static final String UNITS = "/etc/systemd/system/";
 
     /** What a step's words are. */
     enum Kind {
@@ -121,7 +126,7 @@ final class ScriptReader {
         List<String> lines = text.lines().toList();
         boolean shell = text.startsWith("#!")
                 ? PUNCTUATION.splitAsStream(lines.getFirst()).anyMatch(word -> is(SHELL, name(word)))
-                : !file.toString().matches(".*\\.(py|pl|rb|php|js|lua)");
+                : !file.toString().matches(".*\\.(py|pl|rb|php|js|lua|ya?ml|json)");
         String documentEnd = "";
         boolean isMail = false;
         for (int i = 0; i < lines.size(); i++) {
@@ -131,7 +136,9 @@ final class ScriptReader {
                 joined.deleteCharAt(joined.length() - 1).append(withoutComment(lines.get(++i)));
             }
             String line = joined.toString();
-            if (shell && documentEnd.isEmpty()) {
+            if (file.toString().endsWith(".service")) {
+                UNIT_COMMAND.matcher(line).results().forEach(command -> shellLine(place, command.group(1)));
+            } else if (shell && documentEnd.isEmpty()) {
                 shellLine(place, line);
                 Matcher document = DOCUMENT.matcher(line);
                 documentEnd = document.find() && text.contains("\n" + document.group(1)) ? document.group(1) : "";
@@ -270,6 +277,7 @@ final class ScriptReader {
         } else if (!prints && (piped || !is(RUNS_NOTHING, program))) {
             depth++;
             follow(place, kind, words, piped);
+            instructions(words).flatMap(word -> paths(word, false)).filter(Files::isRegularFile).forEach(this::file);
             depth--;
         }
     }
@@ -297,6 +305,19 @@ final class ScriptReader {
             takesCode |= is(TAKES_CODE, name(word));
             interpreted = is(INTERPRETER, name(word)) || (interpreted && word.startsWith("-"));
         }
+    }
+
+    /** The files that tell another program what to do: units, playbooks, and the body of a request to Docker. */
+    private static Stream<String> instructions(List<String> words) {
+        String text = String.join(" ", words);
+        if (STARTS_UNIT.matcher(text).find()) {
+            return words.stream()
+                    .map(word -> word.replaceFirst("(?<=@).*|\\.service$", "") + ".service")
+                    .map(unit -> unit.startsWith("/") ? unit : UNITS + unit);
+        } else if (text.contains("ansible-playbook")) {
+            return words.stream().filter(word -> word.matches(".*\\.ya?ml"));
+        }
+        return words.stream().filter(word -> word.startsWith("@") && text.contains("/swarm/init")).map(word -> word.substring(1));
     }
 
     /** What a word may name. An unknown beginning, as in {@code $(dirname $0)/heal.sh}, is one of {@link #folders}. */

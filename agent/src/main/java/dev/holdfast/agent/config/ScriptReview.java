@@ -1,5 +1,6 @@
 package dev.holdfast.agent.config;
 
+import java.util.stream.IntStream;
 import dev.holdfast.agent.config.ScriptReader.Kind;
 import dev.holdfast.agent.config.ScriptReader.Step;
 import java.nio.file.Files;
@@ -26,15 +27,18 @@ public final class ScriptReview {
 
     private static final Pattern KEEPALIVED = Pattern.compile("(\\S*bin/|/|--\\w+=)?keepalived?(@\\S*|\\.service|/)?");
     private static final Pattern ITS_FILES = Pattern.compile(
-            ".*(init\\.d/keepalived|keepalived\\.(pid|data|stats)|/tmp/keepalived\\.json|/run/(keepalived[/_])?vrrp\\.pid)");
+            ".*(init\\.d/keepalived|keepalived\\.(pid|data|stats)|/tmp/keepalived\\.json|/run/(keepalived[/_])?vrrp\\.pid|org\\.keepalived\\.Vrrp1)");
     private static final Pattern PROCESS_TOOL =
             Pattern.compile("systemctl|service|rc-service|invoke-rc\\.d|initctl|sv|supervisorctl|monit|snap"
-                    + "|start-stop-daemon|docker|podman|killall|killproc|pkill|pgrep|pidof|ps|check_procs");
+                    + "|start-stop-daemon|docker(-compose)?|podman|killall|killproc|pkill|pgrep|pidof|ps|check_procs");
+    /** A user, a log's tag or a node's label may have the same name. */
+    private static final Pattern NAMES_NO_PROCESS = Pattern.compile("-[tuU]|--(tag|user|label-add|label-rm)");
+
     private static final Pattern FILTER = Pattern.compile("[ef]?grep|g?awk");
     private static final Pattern LISTS_PROCESSES = Pattern.compile("\\b(ps|pstree|top|systemctl|service)\\s|\\bps\\|");
     private static final Pattern ONLY_ASKS = Pattern.compile("kill(all)? +(-q +)?(-|-s +)0\\b|USR[12]");
     private static final Pattern STARTS = Pattern.compile("\\b((re)?start(?!-)|reload|enable|(SIG)?HUP)\\b");
-    private static final Pattern STOPS = Pattern.compile("\\b(stop|down|disable|mask|p?kill(all|proc)?)\\b");
+    private static final Pattern STOPS = Pattern.compile("\\b(stop(_\\w+)?|down|disable|mask|p?kill(all|proc)?)\\b");
 
     /** Programs that only help the script along. */
     private static final Pattern WITHOUT_EFFECT = Pattern.compile(
@@ -60,7 +64,13 @@ public final class ScriptReview {
 
     /** {@return the first place that forces a new Swarm cluster} */
     public Optional<String> force() {
-        return steps.stream().filter(ScriptReview::forces).map(Step::place).findFirst();
+        // To leave and then init makes a new cluster too, and an empty one.
+        Stream<Step> anew = steps.stream().dropWhile(step -> !runs(step, "swarm leave -")).filter(step -> runs(step, "swarm init"));
+        return Stream.concat(steps.stream().filter(ScriptReview::forces), anew).map(Step::place).findFirst();
+    }
+
+    private static boolean runs(Step step, String words) {
+        return step.kind() != Kind.MESSAGE && String.join(" ", step.words()).contains(words);
     }
 
     private static boolean forces(Step step) {
@@ -111,8 +121,14 @@ public final class ScriptReview {
         return step.kind() != Kind.MESSAGE
                 && (words.stream().anyMatch(ITS_FILES.asMatchPredicate())
                         || runsKeepalived(step)
-                        || (words.stream().anyMatch(KEEPALIVED.asMatchPredicate())
-                                && (has(words, PROCESS_TOOL) || filtersProcesses)));
+                        || (namesKeepalived(words) && (has(step.words(), PROCESS_TOOL) || step.program().startsWith("stop") || filtersProcesses)));
+    }
+
+    private static boolean namesKeepalived(List<String> words) {
+        return IntStream.range(0, words.size())
+                .filter(i -> i == 0 || !NAMES_NO_PROCESS.matcher(words.get(i - 1)).matches())
+                .mapToObj(words::get)
+                .anyMatch(KEEPALIVED.asMatchPredicate());
     }
 
     private static boolean runsKeepalived(Step step) {

@@ -46,6 +46,10 @@ class ScriptReviewTest {
         Files.createDirectory(folder.resolve("d"));
         script("d/heal.sh", "#!/bin/sh~FORCE");
         Files.writeString(folder.resolve("lib"), text("heal() { FORCE; }"));
+        Files.writeString(folder.resolve("heal.service"), text("[Service]~ExecStart=-HERE/d/heal.sh now"));
+        Files.writeString(folder.resolve("web.service"), text("Description=no FORCE~ExecStart=/bin/true"));
+        Files.writeString(folder.resolve("heal.yml"), text("- tasks:~  - command: FORCE"));
+        Files.writeString(folder.resolve("body"), "{\"ForceNewCluster\": true}");
         Files.writeString(folder.resolve("heal.py"), "client.swarm.init(force_new_cluster=True)");
     }
 
@@ -82,6 +86,13 @@ class ScriptReviewTest {
             lib:1     => . HERE/lib
             lib:1     => source "${0%/*}/lib"
             heal.py:1 => python3 -u HERE/heal.py
+            heal.sh:2 => sudo systemctl --no-block start HERE/heal
+            heal.sh:2 => service HERE/heal.service restart
+            heal.yml:2 => ansible-playbook -i hosts HERE/heal.yml
+            body:1    => curl -d @HERE/body http://x/swarm/init
+            a:2       => docker swarm leave --force~docker swarm init
+            -         => docker info | grep -q active || docker swarm init
+            -         => systemctl stop HERE/heal; systemctl start HERE/web
             -         => # FORCE~true # FORCE~  #HERE/d/heal.sh
             -         => echo "run FORCE by hand" | mail root; logger FORCE
             -         => m="try FORCE"~echo "$m"
@@ -134,6 +145,15 @@ class ScriptReviewTest {
             STOPS  => for s in nginx keepalived; do~systemctl stop "$s"~done
             STOPS  => su -c "docker stop keepalived"
             STOPS  => #!/usr/bin/python3~call(["systemctl", "stop", "keepalived"])
+            STOPS  => docker-compose stop keepalived
+            STOPS  => stop_service() { systemctl stop "$1"; }~stop_service keepalived
+            ASKS   => busctl get-property org.keepalived.Vrrp1 /x y State
+                   => systemd-cat -t keepalived systemctl restart nginx
+                   => sudo -u keepalived docker ps
+                   => docker exec db mysql -u keepalived -e 'select 1'
+                   => docker node update --label-rm keepalived x
+                   => alert "keepalived is MASTER" "service moved"
+                   => alert "service moved" keepalived
             STARTS => systemctl restart keepalived
             STARTS => kill -HUP $(</run/keepalived.pid)
             STARTS => /usr/sbin/keepalived -D
