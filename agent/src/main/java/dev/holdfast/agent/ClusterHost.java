@@ -15,8 +15,10 @@ import dev.holdfast.swarm.peer.MemberList;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -132,11 +135,24 @@ final class ClusterHost implements PeerMessenger.ThisHost {
 
     @Override
     public Set<InetAddress> masters() {
+        return heard(instance -> instance.masterAddress().filter(_ -> instance.state() == VrrpState.BACKUP));
+    }
+
+    @Override
+    public synchronized Set<InetAddress> signers() {
+        Set<String> withOwnKeys = config.vrrp().specs().stream()
+                .filter(spec -> spec.hmac().isPresent())
+                .map(InstanceSpec::name)
+                .collect(Collectors.toSet());
+        return heard(instance -> instance.lastSigner()
+                .filter(_ -> !withOwnKeys.contains(instance.spec().name())));
+    }
+
+    private Set<InetAddress> heard(Function<InstanceStatus, Optional<IpAddress>> sender) {
         try {
             return VrrpEngineApi.await(engine.status(), ENGINE_TIMEOUT).stream()
-                    .filter(instance -> instance.state() == VrrpState.BACKUP)
-                    .flatMap(instance -> instance.masterAddress().stream()
-                            .map(master -> Agent.onLink(master, instance.spec().interfaceName())))
+                    .flatMap(instance -> sender.apply(instance).stream()
+                            .map(host -> Agent.onLink(host, instance.spec().interfaceName())))
                     .collect(Collectors.toSet());
         } catch (EngineException | IllegalArgumentException e) {
             // The engine stops, or the interface has just gone. The channel must go on.

@@ -149,6 +149,7 @@ final class FakeVrrpHost implements VrrpEngineApi {
                 1,
                 Optional.of(new ClockDifference(IpAddress.parse("10.0.0.61"), -3600)),
                 Optional.empty(),
+                Optional.empty(),
                 Map.of(state, 1L));
     }
 

@@ -245,6 +245,30 @@ class JoinTest {
         assertStrangerLoses(a, Mode.V2_PASS, lab);
     }
 
+    @Test
+    @Tag("soak")
+    void aHostThatLostItsStateSignsAgainAndSaysWhatToDo(Lab lab) {
+        Host first = lab.host("a");
+        Host second = lab.host("b");
+        AgentProcess a = AgentProcess.start(first, imported(first, 150));
+        AgentProcess b = AgentProcess.start(second, imported(second, 100));
+        String token = a.command("token");
+        Await.until("the join", SOON, () -> join(second, first.address(), token).exit() == 0);
+        awaitCluster(a, b);
+        a.command("sign", "--yes");
+        Await.until("signed adverts", SOON, () -> !b.status().toString().contains("adverts-unsigned"));
+
+        a.terminate();
+        lab.awaitSoleHolder(second, Router.VIP, SOON);
+        first.exec("rm", "-r", "state");
+        a.restart();
+
+        lab.awaitSoleHolder(first, Router.VIP, SOON);
+        Await.until("the advice", SOON, () -> a.tryCommand("status").out().contains("sudo holdfast join ANOTHER_HOST"));
+        join(first, second.address(), token).orThrow();
+        awaitCluster(a, b);
+    }
+
     private static String imported(Host host, int priority) {
         Path file = host.write("old.conf", Router.of(Mode.V2_PASS, priority).keepalived(host));
         return host.exec(AgentProcess.executable().toString(), "import", file.toString()) + "\nholdfast.node = "

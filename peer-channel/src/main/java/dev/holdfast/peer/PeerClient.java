@@ -81,7 +81,8 @@ final class PeerClient implements AutoCloseable {
             } else if (frame.body().equals(PeerRefusal.KEY_CHANGED.label())) {
                 end(
                         PeerRefusal.KEY_CHANGED,
-                        server.name() + " knows another key of this agent; its log says what to do there");
+                        server.name()
+                                + " knows another key of this agent; if this host lost its state, run holdfast join here");
             } else {
                 greeted.complete(Optional.of(server));
             }

@@ -117,7 +117,8 @@ final class HealRecorder {
             return;
         }
         // Docker and a Swarm are optional, so a host that never had them lacks nothing.
-        boolean beforeSwarm = !everInSwarm && (decided.reason() == Reason.ENGINE_DOWN || decided.reason() == Reason.NOT_IN_SWARM);
+        boolean beforeSwarm =
+                !everInSwarm && (decided.reason() == Reason.ENGINE_DOWN || decided.reason() == Reason.NOT_IN_SWARM);
         if (decided instanceof Plan.Nothing || beforeSwarm) {
             LOG.info("Swarm: nothing to do: {} [{}]", decided.explanation(), decided.reasonLabel());
         } else {

@@ -52,7 +52,8 @@ final class ScriptReader {
     private static final Pattern SHELL = Pattern.compile("(ba|da|a|k|z)?sh");
     private static final Pattern INTERPRETER = Pattern.compile("\\.|source|(python|perl|ruby|php|node|lua)[\\d.]*");
     private static final Pattern STARTS_UNIT = Pattern.compile("\\b(systemctl|service) .*\\b(re)?start\\b");
-    private static final Pattern UNIT_COMMAND = Pattern.compile("^\\s*+(?:Exec\\w++|Environment)\\s*+=[-@+!:\\s]*+(.*)");
+    private static final Pattern UNIT_COMMAND =
+            Pattern.compile("^\\s*+(?:Exec\\w++|Environment)\\s*+=[-@+!:\\s]*+(.*)");
     private static final Pattern TAKES_CODE = Pattern.compile(SHELL + "|eval|trap|su|runuser|ssh|flock|at|xargs");
     private static final Pattern PIPES_CODE =
             Pattern.compile("(?<!\\|)\\|\\s*+(sudo )?(\\S*/)?(" + TAKES_CODE + ")\\b");
@@ -277,7 +278,10 @@ final class ScriptReader {
         } else if (!prints && (piped || !is(RUNS_NOTHING, program))) {
             depth++;
             follow(place, kind, words, piped);
-            instructions(words).flatMap(word -> paths(word, false)).filter(Files::isRegularFile).forEach(this::file);
+            instructions(words)
+                    .flatMap(word -> paths(word, false))
+                    .filter(Files::isRegularFile)
+                    .forEach(this::file);
             depth--;
         }
     }
@@ -317,7 +321,9 @@ final class ScriptReader {
         } else if (text.contains("ansible-playbook")) {
             return words.stream().filter(word -> word.matches(".*\\.ya?ml"));
         }
-        return words.stream().filter(word -> word.startsWith("@") && text.contains("/swarm/init")).map(word -> word.substring(1));
+        return words.stream()
+                .filter(word -> word.startsWith("@") && text.contains("/swarm/init"))
+                .map(word -> word.substring(1));
     }
 
     /** What a word may name. An unknown beginning, as in {@code $(dirname $0)/heal.sh}, is one of {@link #folders}. */

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.config;
 
-import java.util.stream.IntStream;
 import dev.holdfast.agent.config.ScriptReader.Kind;
 import dev.holdfast.agent.config.ScriptReader.Step;
 import java.nio.file.Files;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -65,8 +65,11 @@ public final class ScriptReview {
     /** {@return the first place that forces a new Swarm cluster} */
     public Optional<String> force() {
         // To leave and then init makes a new cluster too, and an empty one.
-        Stream<Step> anew = steps.stream().dropWhile(step -> !runs(step, "swarm leave -")).filter(step -> runs(step, "swarm init"));
-        return Stream.concat(steps.stream().filter(ScriptReview::forces), anew).map(Step::place).findFirst();
+        Stream<Step> anew =
+                steps.stream().dropWhile(step -> !runs(step, "swarm leave -")).filter(step -> runs(step, "swarm init"));
+        return Stream.concat(steps.stream().filter(ScriptReview::forces), anew)
+                .map(Step::place)
+                .findFirst();
     }
 
     private static boolean runs(Step step, String words) {
@@ -121,12 +124,16 @@ public final class ScriptReview {
         return step.kind() != Kind.MESSAGE
                 && (words.stream().anyMatch(ITS_FILES.asMatchPredicate())
                         || runsKeepalived(step)
-                        || (namesKeepalived(words) && (has(step.words(), PROCESS_TOOL) || step.program().startsWith("stop") || filtersProcesses)));
+                        || (namesKeepalived(words)
+                                && (has(step.words(), PROCESS_TOOL)
+                                        || step.program().startsWith("stop")
+                                        || filtersProcesses)));
     }
 
     private static boolean namesKeepalived(List<String> words) {
         return IntStream.range(0, words.size())
-                .filter(i -> i == 0 || !NAMES_NO_PROCESS.matcher(words.get(i - 1)).matches())
+                .filter(i ->
+                        i == 0 || !NAMES_NO_PROCESS.matcher(words.get(i - 1)).matches())
                 .mapToObj(words::get)
                 .anyMatch(KEEPALIVED.asMatchPredicate());
     }

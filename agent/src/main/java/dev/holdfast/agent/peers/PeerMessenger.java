@@ -97,6 +97,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         /** {@return the hosts whose adverts were accepted last} */
         Set<InetAddress> masters();
 
+        /** {@return the hosts that were last heard to sign adverts with the secret} */
+        Set<InetAddress> signers();
+
         /** {@return the settings for a host that joins} */
         SharedSettings settings() throws ConfigException;
     }
@@ -242,6 +245,10 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         Endpoint inSwarm = Endpoint.parse(own.get().nodeAddress(), port);
         others.remove(inSwarm == null ? null : inSwarm.address());
         Set<InetAddress> routers = new HashSet<>(host.masters());
+        if (membership.list().entries().size() < 2) {
+            // A MASTER that has lost its list hears nobody, and would believe that it is alone.
+            routers.addAll(host.signers());
+        }
         routers.addAll(current.unicastPeers());
         routers.removeAll(localAddresses);
         routers.removeAll(current.virtualAddresses());
@@ -274,10 +281,14 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 .map(InetSocketAddress::getAddress)
                 .collect(Collectors.toSet());
         MemberList before = membership.list();
+        // After a loss of the state folder the channel refuses this host. Unless it signs, so does VRRP: two MASTERs.
+        boolean missedSigning =
+                before.signing() == MemberList.Signing.OFF && !host.signers().isEmpty();
         membership.round(
                 new Membership.Surroundings(current.node(), connected, routers, seeds),
                 host.follow(before),
-                ClusterAdverts.signing(current.config(), before));
+                ClusterAdverts.signing(
+                        current.config(), missedSigning ? before.atLeast(MemberList.Signing.STARTED) : before));
         before.entries().stream()
                 .filter(entry -> !entry.present())
                 .map(Member::name)

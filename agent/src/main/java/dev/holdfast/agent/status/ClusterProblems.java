@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.status.SharedAddresses.Member;
+import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.vrrp.policy.PriorityRange;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -180,6 +181,15 @@ public final class ClusterProblems {
         // Only a host with a name is in the list that "holdfast forget" changes.
         String forget = agent.has("node") ? "   # if it is gone for good: sudo holdfast forget " + host : "";
         silent.add(host);
+        if (agent.path("error").asText().startsWith(PeerRefusal.KEY_CHANGED.label())) {
+            problems.add(new Problem(
+                    ProblemKind.HOST_SILENT,
+                    host,
+                    host
+                            + " and this host do not talk, because one has a new key: it lost its state folder, or two hosts have one name",
+                    "sudo holdfast join ANOTHER_HOST   # on the host with the new key"));
+            return;
+        }
         problems.add(new Problem(
                 ProblemKind.HOST_SILENT,
                 host,

@@ -232,6 +232,7 @@ class AgentMetricsTest {
                 2,
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Map.of(VrrpState.MASTER, 4L));
         TrackerStatus down = new TrackerStatus("api", TrackerKind.SCRIPT, RiseFall.State.DOWN, 0, "exit status 1");
         TrackerStatus unknown = new TrackerStatus("eth5", TrackerKind.INTERFACE, RiseFall.State.UNKNOWN, 0, "");

@@ -99,6 +99,11 @@ class PeerMessengerTest {
         }
 
         @Override
+        public Set<InetAddress> signers() {
+            return Set.of();
+        }
+
+        @Override
         public Set<InetAddress> masters() {
             return Set.of();
         }

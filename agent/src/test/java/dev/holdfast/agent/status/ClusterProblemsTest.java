@@ -272,4 +272,13 @@ class ClusterProblemsTest {
                 .contains("may be out of date", "no answer from b,")
                 .doesNotContain("managers that may fail");
     }
+
+    @Test
+    void aHostThatRefusesAKeyIsNotCalledDown() throws Exception {
+        ObjectNode all = swarm("{}", """
+                {"address": "10.0.0.2", "node": "b", "error": "key-changed: it claims to be b"}""");
+        assertThat(ClusterProblems.between(all, NOW).toString())
+                .contains("sudo holdfast join")
+                .doesNotContain("firewall");
+    }
 }

@@ -674,6 +674,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 conflicts.found(),
                 adapter.clockDifference(EngineLoop.now()),
                 master ? rival() : Optional.empty(),
+                adapter.lastSigner(),
                 entered);
     }
 

@@ -126,6 +126,11 @@ public final class AdvertAdapter {
         return Optional.ofNullable(now - clockAtNanos <= router.masterDownNanos() ? clock : null);
     }
 
+    /** Who last sent a valid signature. */
+    public Optional<IpAddress> lastSigner() {
+        return publisher.signer().lastSigner();
+    }
+
     /** Counts a refused datagram and reports it, with a rate limit. */
     private void reject(long now, RejectReason refused, long high, long low, int ttl) {
         if (refused == RejectReason.HMAC_STALE) {

@@ -1,26 +1,40 @@
 package dev.holdfast.vrrp.engine.advert;
 
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.HmacAuthentication;
+import dev.holdfast.vrrp.wire.HmacKey;
 import dev.holdfast.vrrp.wire.HmacSettings;
 import dev.holdfast.vrrp.wire.RejectReason;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /** The optional HMAC of one instance's advertisements. It survives a reload, because sequences must grow. */
 public final class AdvertAuthenticator {
     private @Nullable HmacAuthentication hmac;
+    private final IpFamily family;
+    private List<HmacKey> keys = List.of();
+    private boolean hasSigner;
+    private long signerHigh;
+    private long signerLow;
     private long nextChallenge = ThreadLocalRandom.current().nextLong();
 
     /** Starts with the HMAC settings of a spec. */
     public AdvertAuthenticator(InstanceSpec spec) {
+        family = spec.family();
         configure(spec);
     }
 
     /** Applies new HMAC settings and keeps the sequences. */
     public void configure(InstanceSpec spec) {
         HmacSettings settings = spec.hmac().orElse(null);
+        List<HmacKey> next = settings == null ? List.of() : settings.keys();
+        hasSigner &= next.equals(keys);
+        keys = next;
         if (settings == null) {
             hmac = null;
         } else if (hmac == null) {
@@ -44,9 +58,20 @@ public final class AdvertAuthenticator {
     /** Verifies the message that the reader has just read; null if it is valid. */
     @Nullable
     RejectReason verify(AdvertisementReader advert, long sourceHigh, long sourceLow) {
-        return hmac == null
+        RejectReason refused = hmac == null
                 ? null
                 : hmac.verify(advert, sourceHigh, sourceLow, Math.floorDiv(System.currentTimeMillis(), 1000L));
+        if (hmac != null && refused == null && advert.hasTrailer()) {
+            hasSigner = true;
+            signerHigh = sourceHigh;
+            signerLow = sourceLow;
+        }
+        return refused;
+    }
+
+    /** Who last sent a valid signature, since the keys changed. */
+    Optional<IpAddress> lastSigner() {
+        return hasSigner ? Optional.of(new IpAddress(family, signerHigh, signerLow)) : Optional.empty();
     }
 
     /** Whether the message just verified is an advert, not a challenge or an answer to another host. */

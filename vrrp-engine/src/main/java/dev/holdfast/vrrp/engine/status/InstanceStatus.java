@@ -33,6 +33,7 @@ import java.util.Optional;
  * @param conflictsFound how many such conflicts there were so far
  * @param clock the difference to the clock of a host that is heard now, if it is too large for signed adverts
  * @param rival another router whose adverts arrive although this one is MASTER; for ten minutes more if it then resigns
+ * @param lastSigner who last sent a valid signature, since the keys changed
  * @param transitions how often each state was entered
  */
 public record InstanceStatus(
@@ -55,6 +56,7 @@ public record InstanceStatus(
         long conflictsFound,
         Optional<ClockDifference> clock,
         Optional<IpAddress> rival,
+        Optional<IpAddress> lastSigner,
         Map<VrrpState, Long> transitions) {
     public InstanceStatus {
         heldAddresses = List.copyOf(heldAddresses);
