@@ -57,6 +57,9 @@ public final class SwarmHealer implements AutoCloseable {
     /** Poll interval otherwise. Less than {@link SwarmSnapshot#MAX_AGE}. */
     public static final Duration IDLE_POLL = Duration.ofSeconds(10);
 
+    /** How soon a deploy is noticed. A task needs about as long to start. */
+    private static final Duration CHANGE_POLL = Duration.ofSeconds(1);
+
     /** How long another agent's request to heal is valid. It is renewed in each round. */
     private static final Duration HEAL_REQUEST_VALIDITY = Duration.ofSeconds(15);
 
@@ -197,12 +200,24 @@ public final class SwarmHealer implements AutoCloseable {
             }
         }
         try {
-            if (wake.tryAcquire(pause, TimeUnit.NANOSECONDS)) {
-                wake.drainPermits();
-            }
+            awaitNextRound(pause);
         } catch (InterruptedException e) {
             LOG.debug("Swarm: interrupted between polls");
         }
+    }
+
+    private void awaitNextRound(long pause) throws InterruptedException {
+        long end = System.nanoTime() + pause;
+        while (!wake.tryAcquire(Math.min(end - System.nanoTime(), CHANGE_POLL.toNanos()), TimeUnit.NANOSECONDS)) {
+            SwarmSnapshot seen = engine.snapshot();
+            if (seen != null) {
+                HealRecorder.runSafely(() -> cycle.services().betweenPolls(seen));
+            }
+            if (end - System.nanoTime() <= 0) {
+                return;
+            }
+        }
+        wake.drainPermits();
     }
 
     /**

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.HealOutcome;
 import dev.holdfast.swarm.HealStatus;
+import dev.holdfast.swarm.cluster.DataRisk;
 import dev.holdfast.swarm.cluster.Excerpt;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.Outage;
@@ -76,6 +77,12 @@ public final class HealJson {
                     .put("checkedAt", Objects.toString(health.checkedAt(), null))
                     .put("text", health.text());
             strings(services.putArray("missing"), Excerpt.of(health.missing()));
+            strings(
+                    services.putArray("unnamedVolumes"),
+                    Excerpt.of(health.dataRisks().stream()
+                            .filter(DataRisk::unnamedVolume)
+                            .map(DataRisk::service)
+                            .toList()));
             strings(services.putArray("notChecked"), Excerpt.of(health.notChecked()));
             strings(
                     services.putArray("faults"),

@@ -358,16 +358,21 @@ public final class HostProblems {
     }
 
     /** Told in advance, because only a leader accepts the constraint. */
-    private void checkData(List<DataRisk> risks, HealStatus swarm) {
-        if (!risks.isEmpty() && swarm.managers().size() > 1) {
-            add(
-                    ProblemKind.DATA_NOT_PINNED,
-                    "swarm",
-                    DataRisk.names(risks)
-                            + " could start on a host without its data, so a lost quorum may wait for holdfast heal now."
-                            + " If every host has that data, give the service the label holdfast.data=movable",
-                    String.join("\n", DataRisk.remedies(risks)));
-        }
+    private void checkData(List<DataRisk> all, HealStatus swarm) {
+        all.stream().collect(Collectors.partitioningBy(DataRisk::unnamedVolume)).forEach((unnamed, risks) -> {
+            if (!risks.isEmpty() && swarm.managers().size() > 1) {
+                String text = unnamed
+                        ? " would lose a volume without a name if " + status.node()
+                                + " healed the Swarm, so a lost quorum may wait for holdfast heal now"
+                        : " could start on a host without its data, so a lost quorum may wait for holdfast heal now."
+                                + " If every host has that data, give the service the label holdfast.data=movable";
+                add(
+                        ProblemKind.DATA_NOT_PINNED,
+                        unnamed ? status.node() : "swarm",
+                        DataRisk.names(risks) + text,
+                        String.join("\n", DataRisk.remedies(risks)));
+            }
+        });
     }
 
     private boolean tracksSwarm() {

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  * What healing does after the quorum is lost.
  *
  * @param host the MASTER that decides; empty if no host holds a virtual address
- * @param plan {@link Plan#kind()}, for example {@code force} or {@code refuse}
+ * @param plan {@link Plan#kind()}, for example {@code force} or {@code refuse}; {@code unknown} if only a manager can tell
  * @param reason the name under which {@code heal status} would show that plan
  * @param afterSeconds from the moment when Docker reports that there is no leader
  * @param text the same as a sentence
@@ -51,6 +51,10 @@ record HealingForecast(String host, String plan, String reason, long afterSecond
         }
         if (plan instanceof Plan.Act) {
             plan = outage.missingPromises(status).orElse(plan);
+        }
+        if (outage.placements() == null && plan instanceof Plan.Act act && !act.dryRun()) {
+            return new HealingForecast(
+                    host, "unknown", "", 0, "Whether and when " + host + " heals it depends on the services.");
         }
         long seconds = TimeUnit.NANOSECONDS.toSeconds(nanos);
         String text = switch (plan) {

@@ -230,7 +230,11 @@ record SimulatedOutage(
                         placements.eligibleNodes(),
                         alive.contains(id) ? Set.of() : Set.of(id),
                         placements.nodes().stream()
-                                .collect(Collectors.toMap(Placements.Node::id, Placements.Node::hostname)))
+                                .collect(Collectors.toMap(Placements.Node::id, Placements.Node::hostname)),
+                        status.at("/swarm/services/unnamedVolumes")
+                                .valueStream()
+                                .map(JsonNode::asText)
+                                .collect(Collectors.toSet()))
                 .outage(0, elsewhere, alive, here, List.of());
     }
 

@@ -225,4 +225,21 @@ class WhatIfTest {
                 1, new Placements.Service(db, List.of("node.labels.Disk==ssd"), List.of(), NOTHING, List.of("id-a")));
         assertThat(lose("a b").at("/healing/plan").asText()).isEqualTo("force");
     }
+
+    @Test
+    void aHostThatCannotListTheServicesPromisesNoHeal() {
+        assertThat(WhatIf.text(WhatIf.forecast(List.of("a", "b"), cluster, null)))
+                .contains("depends on the services", "Run this on a manager")
+                .doesNotContain("after Docker reports");
+    }
+
+    @Test
+    void anUnnamedVolumeOnTheSurvivorStopsHealing() {
+        onAllHosts(
+                "",
+                status -> status.withObject("/swarm/services")
+                        .putArray("unnamedVolumes")
+                        .add("db"));
+        assertThat(WhatIf.text(lose("a b"))).contains("[data-at-risk]", "each VOLUME of db");
+    }
 }

@@ -19,6 +19,16 @@ public interface ServiceGateway {
     /** Every service; only a manager with a leader answers. */
     ApiReply<List<SwarmService>> services();
 
+    /** A mark of the last event of a service or a node; empty if there was none lately. Cheap, and needs no leader. */
+    default ApiReply<String> lastChange() {
+        return new ApiReply.NotAsked<>();
+    }
+
+    /** The ids of the services whose container on this engine has a volume that its successor will not get. */
+    default ApiReply<Set<String>> withUnnamedVolumes() {
+        return new ApiReply.Ok<>(Set.of());
+    }
+
     /** Where the services may run, without their tasks; only a manager with a leader answers. */
     ApiReply<Placements> placements();
 

@@ -65,4 +65,9 @@ public record SwarmService(
     public boolean mayLeaveData() {
         return localData && replicas > 0 && !oneShot;
     }
+
+    /** {@return whether these labels allow a task to start without the data of the one before} */
+    public static boolean isMovable(Map<String, String> labels) {
+        return "movable".equals(labels.get("holdfast.data"));
+    }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 final class DataStaysWithServices implements OverridableCondition {
     @Override
     public String sentence() {
-        return "No service could start on a host that does not have its data.";
+        return "No service could start without its data.";
     }
 
     @Override

@@ -59,6 +59,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     private final DockerApi api;
     private final DockerApi execApi;
+    private final DockerApi quickApi;
     /** Set when the task history is too large to read. Then only wanted tasks are read. */
     private volatile boolean historyIsLong;
 
@@ -79,11 +80,23 @@ public final class DockerServiceGateway implements ServiceGateway {
                 : null;
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
         this.execApi = new DockerApi(client, EXEC_TIMEOUT);
+        this.quickApi = new DockerApi(client, Duration.ofSeconds(1));
     }
 
     @Override
     public ApiReply<List<SwarmService>> services() {
         return api.list("/services", EngineService.class, DockerServiceGateway::service);
+    }
+
+    @Override
+    public ApiReply<String> lastChange() {
+        // These events bear the leader's time, and its clock may be behind.
+        return quickApi.lastEvent(filter(Map.of("type", List.of("service", "node"))), Duration.ofMinutes(1));
+    }
+
+    @Override
+    public ApiReply<Set<String>> withUnnamedVolumes() {
+        return RestartRisk.withUnnamedVolumes(api);
     }
 
     @Override

@@ -19,6 +19,7 @@ import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Container;
 import com.github.dockerjava.api.model.ContainerConfig;
+import com.github.dockerjava.api.model.ContainerMount;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.ContainerSpec;
 import com.github.dockerjava.api.model.Endpoint;
@@ -74,7 +75,8 @@ final class EngineJson {
             entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts", "StopGracePeriod")),
             entry(SwarmSpec.class, Set.of("Dispatcher")),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
-            entry(Container.class, Set.of("Id", "State", "Labels", "NetworkSettings")),
+            entry(Container.class, Set.of("Id", "State", "Labels", "NetworkSettings", "Mounts")),
+            entry(ContainerMount.class, Set.of("Name")),
             entry(
                     InspectContainerResponse.class,
                     Set.of("Id", "Name", "State", "RestartCount", "HostConfig", "NetworkSettings")),

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.command.InspectImageResponse;
+import com.github.dockerjava.api.model.Container;
 import com.github.dockerjava.api.model.ContainerSpec;
 import com.github.dockerjava.api.model.Driver;
 import com.github.dockerjava.api.model.HostConfig;
@@ -31,8 +32,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -233,11 +236,32 @@ final class RestartRisk {
         return localMounts(service).findAny().isPresent();
     }
 
+    /** Asks the containers, because only they show the volumes of their images too. */
+    static ApiReply<Set<String>> withUnnamedVolumes(DockerApi api) {
+        String label = "com.docker.swarm.service.id";
+        return api.list(
+                        "/containers/json" + DockerApi.filter("label", label),
+                        Container.class,
+                        container -> Optional.of(container)
+                                .filter(RestartRisk::hasUnnamedVolume)
+                                .map(found -> orEmpty(found.getLabels()).get(label)))
+                .map(ids -> ids.stream().flatMap(Optional::stream).collect(Collectors.toSet()));
+    }
+
+    static boolean hasUnnamedVolume(Container container) {
+        Map<String, String> labels = orEmpty(container.getLabels());
+        String task = labels.get("com.docker.swarm.task.id");
+        return !SwarmService.isMovable(labels)
+                && orEmpty(container.getMounts()).stream()
+                        .map(mount -> text(mount.getName()))
+                        .anyMatch(name -> name.matches("[0-9a-f]{64}") || (task != null && name.contains(task)));
+    }
+
     private static Stream<Mount> localMounts(EngineService service) {
         boolean movable = Stream.of(
                         orEmpty(service.spec().getLabels()),
                         orEmpty(service.container().getLabels()))
-                .anyMatch(labels -> "movable".equals(labels.get("holdfast.data")));
+                .anyMatch(SwarmService::isMovable);
         return orEmpty(service.container().getMounts()).stream().filter(mount -> !movable && isLocal(mount));
     }
 

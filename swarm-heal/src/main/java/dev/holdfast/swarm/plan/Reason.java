@@ -95,7 +95,7 @@ public enum Reason implements LabelledEnum {
     ADVERTISE_ADDRESS_NOT_LOCAL("the advertise address is not on this host"),
     /** Loopback, unspecified or multicast. */
     ADVERTISE_ADDRESS_UNUSABLE("the advertise address cannot be reached by other hosts"),
-    DATA_AT_RISK("after a force, a service could start on a host that does not have its data"),
+    DATA_AT_RISK("after a force, a service could start without its data"),
     DATA_UNKNOWN("this agent does not know what ran where, so after a force a service could start without its data"),
     /** The state directory cannot be written: a force would leave no trace and could not be counted. */
     STATE_NOT_SAVED("the state directory cannot be read or written"),

@@ -111,6 +111,7 @@ public final class ServiceWatcher {
     private Set<String> missing = Set.of();
     private List<String> notChecked = List.of();
     private List<String> unreached = List.of();
+    private String lastChange = "";
     private boolean rechecking;
     private long eventNanos;
     private long nextNanos;
@@ -212,6 +213,21 @@ public final class ServiceWatcher {
                 PortCheck.elsewhere(seen, list, eligible),
                 map == null ? List.of() : map.dataRisks(list.readyNodes()),
                 checkedAt);
+    }
+
+    /** Saves a change of a service or a node at once. By the next poll the leader may be gone, and nobody could tell whether it has data. */
+    public void betweenPolls(SwarmSnapshot seen) {
+        if (seen.state() == SwarmState.HAS_LEADER
+                && gateway.lastChange() instanceof ApiReply.Ok<String>(String change)
+                && !change.isEmpty()
+                && !change.equals(lastChange)) {
+            lastChange = change;
+            versionsOfEligible = Set.of();
+            ServiceList list = ServiceListReader.read(gateway, seen, null, clock.now());
+            if (list != null) {
+                saveTaskMap(seen, list.services(), list.tasks());
+            }
+        }
     }
 
     /** Replaces the faults of the kinds that were checked. */
@@ -457,7 +473,8 @@ public final class ServiceWatcher {
                 drained,
                 eligibleNodes(seen, services),
                 unavailable,
-                seen.nodes().stream().collect(Collectors.toMap(SwarmNode::id, SwarmNode::hostname)));
+                seen.nodes().stream().collect(Collectors.toMap(SwarmNode::id, SwarmNode::hostname)),
+                unnamedVolumes(services));
         Set<String> settled = new HashSet<>(seen.readyNodes());
         lostSinceNanos.keySet().removeIf(id -> settled.contains(id) || !addresses.containsKey(id));
         for (String id : addresses.keySet()) {
@@ -472,6 +489,17 @@ public final class ServiceWatcher {
             map = latest;
             folder.trySave(FILE, latest);
         }
+    }
+
+    private Set<String> unnamedVolumes(List<SwarmService> services) {
+        if (!(gateway.withUnnamedVolumes() instanceof ApiReply.Ok<Set<String>>(Set<String> ids))) {
+            return map == null ? Set.of() : map.unnamedVolumes();
+        }
+        return services.stream()
+                .filter(service -> ids.contains(service.id()) && service.wantsTasks() && !service.oneShot())
+                .filter(service -> !SwarmService.isMovable(service.labels()))
+                .map(SwarmService::name)
+                .collect(Collectors.toSet());
     }
 
     /** Asks the engine only after a node or a service has changed. */

@@ -31,6 +31,7 @@ import java.util.stream.Stream;
  * @param eligible {@link Placements#eligibleNodes}
  * @param unavailable nodes that take no new tasks, because they are drained or paused; by id
  * @param hostnames of all nodes, by id
+ * @param unnamedVolumes the names of the services with a {@link DataRisk#unnamedVolume} on this host
  */
 public record TaskMap(
         String nodeId,
@@ -39,7 +40,8 @@ public record TaskMap(
         Map<String, Long> drained,
         Map<String, Set<String>> eligible,
         Set<String> unavailable,
-        Map<String, String> hostnames) {
+        Map<String, String> hostnames,
+        Set<String> unnamedVolumes) {
 
     private static final Duration RECENT_FAILURE = Duration.ofMinutes(10);
     private static final Set<String> STARTING = Set.of("assigned", "accepted", "preparing", "ready", "starting");
@@ -83,7 +85,8 @@ public record TaskMap(
             Map<String, Long> drained,
             Map<String, Set<String>> eligible,
             Set<String> unavailable,
-            Map<String, String> hostnames) {
+            Map<String, String> hostnames,
+            Set<String> unnamedVolumes) {
         Map<String, Set<String>> nodes = new HashMap<>();
         tasks.stream()
                 .filter(SwarmTask::isRunning)
@@ -100,7 +103,7 @@ public record TaskMap(
                         service.oneShot(),
                         service.mayLeaveData()))
                 .toList();
-        return new TaskMap(nodeId, placements, addresses, drained, eligible, unavailable, hostnames);
+        return new TaskMap(nodeId, placements, addresses, drained, eligible, unavailable, hostnames, unnamedVolumes);
     }
 
     /** A service that has just failed may never get further, so its start is no reason to force. */
@@ -147,7 +150,8 @@ public record TaskMap(
                 drained,
                 eligible,
                 unavailable,
-                hostnames);
+                hostnames,
+                unnamedVolumes);
     }
 
     /**
@@ -186,19 +190,22 @@ public record TaskMap(
     }
 
     /**
-     * {@return the services with local data that another living node could take} That holds wherever they ran. A force stops this host's tasks,
+     * {@return the services with local data that another living node could take, and the {@link #unnamedVolumes}}
+     * That holds wherever they ran. A force stops this host's tasks,
      * other managers must join again, and a worker counts as lost unless it finds the new leader within 30 s.
      *
      * @param alive the other nodes that answer, by id
      */
     List<DataRisk> dataRisks(Set<String> alive) {
-        return services.stream()
+        Stream<DataRisk> unpinned = services.stream()
                 .filter(Placement::mayLeaveData)
                 .filter(service -> Stream.concat(Stream.of(nodeId), alive.stream())
                         .anyMatch(node -> mayRun(service, node) && !hasAllData(service, node)))
                 .map(service -> new DataRisk(
                         service.name(),
-                        service.nodes().stream().map(this::constraint).sorted().toList()))
+                        service.nodes().stream().map(this::constraint).sorted().toList(),
+                        false));
+        return Stream.concat(unpinned, unnamedVolumes.stream().map(name -> new DataRisk(name, List.of(), true)))
                 .sorted(Comparator.comparing(DataRisk::service))
                 .toList();
     }

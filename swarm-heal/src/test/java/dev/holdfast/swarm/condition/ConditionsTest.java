@@ -308,7 +308,7 @@ class ConditionsTest {
                                 0,
                                 List.of(),
                                 List.of(),
-                                List.of(new DataRisk("db", List.of())))),
+                                List.of(new DataRisk("db", List.of(), false)))),
                 refuse(
                         "nobody knows what ran",
                         Reason.DATA_UNKNOWN,

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.Container;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import dev.holdfast.swarm.docker.EngineJson.EngineTask;
@@ -225,5 +226,15 @@ class DockerServiceGatewayTest {
 
     private static EngineService withSpec(String spec) throws IOException {
         return EngineJson.JSON.readValue("{\"Spec\":" + spec + "}", EngineService.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, '', HEX", "false, movable, HEX", "true, '', db.1.task7", "false, '', db", "false, '', ''"})
+    void whichVolumesBelongToOneTask(boolean unnamed, String label, String name) throws Exception {
+        String container = """
+        {"Labels":{"holdfast.data":"%s","com.docker.swarm.task.id":"task7"},"Mounts":[{"Name":"%s"}]}
+        """.formatted(label, name.replace("HEX", "0f".repeat(32)));
+        assertThat(RestartRisk.hasUnnamedVolume(EngineJson.JSON.readValue(container, Container.class)))
+                .isEqualTo(unnamed);
     }
 }

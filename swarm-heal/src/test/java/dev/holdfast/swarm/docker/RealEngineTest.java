@@ -245,6 +245,8 @@ class RealEngineTest {
             assertThat(DockerPlacements.read(client).text())
                     .contains("node.platform.os=linux", "memoryBytes=8388608", "nodeIds=[" + node);
             assertThat(services.dataRisk(db).text()).contains("/data, a volume of its image");
+            await().untilAsserted(() ->
+                    assertThat(services.withUnnamedVolumes().text()).contains(db));
             assertThat(services.standaloneRisk().text()).contains("stop the container lone");
             assertThat(services.checkStandalone()).isEmpty();
             assertThat(services.loadBalancers("10.99.0.1").text()).contains(db);
@@ -264,7 +266,10 @@ class RealEngineTest {
                     .returns(7_000L, TaskAssignments::heartbeatMillis));
             String[] labels = {"service", "inspect", "--format={{.Spec.Labels}}", "db"};
             String before = engine.docker(labels);
+            String change = services.lastChange().text();
             assertThat(services.refresh(db)).isInstanceOf(ApiReply.Ok.class);
+            await().untilAsserted(() ->
+                    assertThat(services.lastChange().text()).matches("\\d+").isNotEqualTo(change));
             assertThat(engine.docker(labels)).isEqualTo(before);
         }
     }

@@ -58,6 +58,8 @@ class ServiceWatcherTest {
     private final List<SwarmService> services = new ArrayList<>(List.of(service("web", 2), service("db", 1)));
     private final List<SwarmTask> tasks =
             new ArrayList<>(List.of(task("web", "n1"), task("web", "n2"), task("db", "n3")));
+    private String lastChange = "";
+    private Set<String> unnamedVolumes = Set.of();
     private boolean engineAnswers = true;
     private boolean containersAreListed = true;
     private final FakeClock clock = new FakeClock();
@@ -98,6 +100,16 @@ class ServiceWatcherTest {
 
     private ServiceWatcher watcher() {
         ServiceGateway gateway = new FakeServices() {
+
+            @Override
+            public ApiReply<String> lastChange() {
+                return new ApiReply.Ok<>(lastChange);
+            }
+
+            @Override
+            public ApiReply<Set<String>> withUnnamedVolumes() {
+                return new ApiReply.Ok<>(unnamedVolumes);
+            }
 
             @Override
             public ApiReply<List<SwarmService>> services() {
@@ -640,5 +652,40 @@ class ServiceWatcherTest {
         // Also after a restart of the agent.
         Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD);
         assertThat(String.join("", DataRisk.remedies(outage.dataRisks()))).containsPattern(advice);
+    }
+
+    @Test
+    void aChangeJustBeforeTheLossCounts() {
+        ServiceWatcher running = watcher();
+        SwarmSnapshot seen = poll(SwarmState.HAS_LEADER, "");
+        running.polled(seen);
+        services.set(1, new SwarmService("db", "db", 1, Map.of(), List.of(), 2, false, true, false));
+        running.betweenPolls(seen);
+        assertThat(savedRisks()).as("nothing is read without an event").isEmpty();
+        lastChange = "a deploy";
+        running.betweenPolls(seen);
+        assertThat(savedRisks()).isEqualTo("db");
+        constraintOfDb = "node.id==n3";
+        lastChange = "a node's label";
+        running.betweenPolls(seen);
+        assertThat(savedRisks()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, '', web", "-1, '', web", "1, movable, ''", "-2, '', ''"})
+    void aForceWouldReplaceTheUnnamedVolumesOfThisHost(int replicas, String label, String risks) {
+        services.set(
+                0,
+                new SwarmService(
+                        "web", "web", replicas, Map.of("holdfast.data", label), List.of(), 1, false, false, false));
+        unnamedVolumes = Set.of("web");
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        assertThat(savedRisks()).isEqualTo(risks);
+    }
+
+    private String savedRisks() {
+        return DataRisk.names(watcher()
+                .outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD)
+                .dataRisks());
     }
 }
