@@ -106,6 +106,8 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
         int highest = in("BACKUP").stream().mapToInt(Member::priority).max().orElse(0);
         return in("BACKUP").stream()
                 .filter(member -> member.priority() == highest)
+                // Without a secret it does not know the other BACKUPs.
+                .filter(member -> member.agent().at("/status/peers/enabled").asBoolean(true))
                 .toList();
     }
 

@@ -281,4 +281,13 @@ class ClusterProblemsTest {
                 .contains("sudo holdfast join")
                 .doesNotContain("firewall");
     }
+
+    @Test
+    void aBackupWithoutASecretDoesNotClaimToBeNext() throws Exception {
+        ObjectNode all = cluster("c BACKUP 51 80 60");
+        all.withObject("/agents/0/status/peers").put("enabled", false);
+        assertThat(ClusterStatusText.of(ClusterProblems.addTo(all, NOW), Clock.systemUTC()))
+                .contains("none known");
+        assertThat(all.at("/addresses/0/next").isNull()).isTrue();
+    }
 }
