@@ -33,7 +33,7 @@ record Toll(
         int logLines,
         Duration comesBack) {
 
-    /** A heap of 96 MB, and what Java needs beside it. */
+    /** A heap of 76 MB, and what Java needs beside it. */
     private static final long MOST_MEGABYTES = 200;
 
     private static final double TICKS_PER_SECOND = 100;
