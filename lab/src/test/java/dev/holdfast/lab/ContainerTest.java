@@ -177,6 +177,16 @@ class ContainerTest {
         }
         assertThat(status(a)).contains("MASTER");
 
+        // A reload needs no signal, which the engine would take for a stop by hand.
+        String[] reload = STATUS.clone();
+        reload[reload.length - 1] = "reload";
+        a.host().write("holdfast.conf", "holdfast { nonsense = 1 }");
+        assertThat(a.dockerSucceeds(reload)).isFalse();
+        a.host().write("holdfast.conf", Router.of(Mode.V3_FAST, 213).holdfast(a.host()));
+        a.docker(reload);
+        assertThat(a.host().exec("curl", "--silent", "--noproxy", "*", "127.0.0.1:9651/metrics"))
+                .contains("holdfast_vrrp_priority{vrrp_instance=\"VI_1\"} 213");
+
         // A crash: the engine starts it again, by its restart policy.
         String started = a.docker("inspect", "--format={{.State.StartedAt}}", "holdfast");
         crash(a.host());
