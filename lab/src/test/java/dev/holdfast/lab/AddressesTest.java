@@ -21,9 +21,11 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** What an agent sees to about its addresses: they end with it, nobody else has them, and they stay. */
 @EndToEnd
+@Isolated("putting an address back waits for the kernel's network lock, which all labs share")
 @Execution(ExecutionMode.CONCURRENT)
 class AddressesTest {
     @Test
