@@ -11,6 +11,7 @@ import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
+import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.List;
 import java.util.Map;
@@ -101,9 +102,11 @@ public final class AdvertAdapter {
         };
     }
 
-    /** Whether the flood filter must let this sender pass: the last sender, a peer, or anybody if adverts are signed. */
+    /** Whether the flood filter must let this sender pass: the last sender, a peer, or anybody if adverts must be signed. */
     public boolean mustNotBlock(long high, long low) {
-        return spec.hmac().isPresent() || last.isFrom(high, low) || filter.isPeer(spec.family(), high, low);
+        return spec.hmac().filter(hmac -> hmac.mode() == HmacMode.ENFORCE).isPresent()
+                || last.isFrom(high, low)
+                || filter.isPeer(spec.family(), high, low);
     }
 
     /** The last accepted advert. */
