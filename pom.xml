@@ -19,6 +19,7 @@
   <modules>
     <module>vrrp-core</module>
     <module>vrrp-engine</module>
+    <module>swarm-core</module>
     <module>swarm-heal</module>
     <module>peer-channel</module>
     <module>config-core</module>
@@ -99,6 +100,11 @@
       <dependency>
         <groupId>dev.holdfast</groupId>
         <artifactId>vrrp-engine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.holdfast</groupId>
+        <artifactId>swarm-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>dev.holdfast</groupId>
+      <artifactId>swarm-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.holdfast</groupId>
       <artifactId>swarm-heal</artifactId>
     </dependency>
     <dependency>

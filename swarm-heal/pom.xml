@@ -20,6 +20,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>swarm-core</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>

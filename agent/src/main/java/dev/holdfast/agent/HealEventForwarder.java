@@ -4,9 +4,9 @@ import dev.holdfast.agent.status.Timeline;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.swarm.HealListener;
 import dev.holdfast.swarm.SwarmHealer;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.journal.ForceResult;
-import dev.holdfast.swarm.plan.Plan;
 
 /** Passes Swarm snapshots to the trackers, and healing's decisions to the timeline. */
 final class HealEventForwarder implements HealListener {

@@ -9,7 +9,7 @@ import dev.holdfast.agent.status.ClusterProblems;
 import dev.holdfast.agent.status.ClusterStatusText;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.peer.PeerLimits;
-import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerReply;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.List;

@@ -31,7 +31,14 @@ class ImageTest {
     private static final Pattern VERSION = Pattern.compile("-\\d[^-]*(-jre)?\\.jar$|\\.jar$");
     private static final Pattern NAME = Pattern.compile("`([A-Za-z0-9-]+)`");
     private static final Set<String> OURS = Set.of(
-            "holdfast", "vrrp-core", "vrrp-engine", "swarm-heal", "peer-channel", "config-core", "keepalived-import");
+            "holdfast",
+            "vrrp-core",
+            "vrrp-engine",
+            "swarm-core",
+            "swarm-heal",
+            "peer-channel",
+            "config-core",
+            "keepalived-import");
 
     private static Set<String> jars() throws IOException {
         try (Stream<Path> files = Files.list(IMAGE.resolve("lib"))) {

@@ -3,8 +3,8 @@ package dev.holdfast.swarm;
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
 import dev.holdfast.swarm.api.SwarmGateway;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,18 +2,18 @@ package dev.holdfast.swarm;
 
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
-import dev.holdfast.swarm.cluster.AdvertiseAddress;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.RaftMembership;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.condition.Situation.Evidence;
-import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.RaftMembership;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.peer.PeerReply;
-import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import java.net.InetAddress;

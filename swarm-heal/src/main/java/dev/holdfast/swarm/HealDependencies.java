@@ -1,12 +1,12 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.journal.ForceResult;
-import dev.holdfast.swarm.plan.Plan;
 
 /**
  * Receives healing events, for metrics and hooks. Called on the healer's thread; must return soon. The healer writes

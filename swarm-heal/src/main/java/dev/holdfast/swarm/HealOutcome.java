@@ -1,7 +1,7 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.journal.ForceResult;
-import dev.holdfast.swarm.plan.Plan;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,15 +2,15 @@ package dev.holdfast.swarm;
 
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.journal.ForceAttempts;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;

@@ -1,18 +1,18 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.cluster.ConnectionFault;
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.Outage;
-import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
 import dev.holdfast.swarm.condition.Conditions;
-import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Outage;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.ServiceHealth;
 import java.time.Instant;
 import java.util.List;

@@ -1,17 +1,16 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.api.SwarmGateway;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.KnownManagers;
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.ServiceWatcher;
 import java.io.IOException;
 import java.io.UncheckedIOException;

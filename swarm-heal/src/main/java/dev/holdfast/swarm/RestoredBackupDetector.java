@@ -1,8 +1,8 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.api.SwarmGateway;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.host.StateFolder;
 import java.time.Duration;
 import java.util.Objects;

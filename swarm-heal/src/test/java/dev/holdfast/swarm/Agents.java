@@ -1,14 +1,14 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.api.EngineReplies;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.PeerReply;
-import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.EngineReplies;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -68,7 +68,7 @@ class ArchitectureTest {
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
                         "dev.holdfast.swarm.api",
-                        "dev.holdfast.swarm.cluster",
+                        "dev.holdfast.swarm.core..",
                         "dev.holdfast.swarm.condition",
                         "dev.holdfast.swarm.config",
                         "dev.holdfast.swarm.host",
@@ -104,7 +104,7 @@ class ArchitectureTest {
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.holdfast.swarm.cluster",
+                        "dev.holdfast.swarm.core..",
                         "dev.holdfast.swarm.plan",
                         "dev.holdfast.swarm.peer",
                         "dev.holdfast.swarm.promise",

@@ -2,8 +2,8 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.host.StateFolder;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,11 +3,11 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.condition.Conditions;
-import dev.holdfast.swarm.config.HealConfig;
-import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.swarm.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.journal.ForceResult;
-import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,16 +2,15 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.api.ApiReply;
-import dev.holdfast.swarm.api.EngineReplies;
 import dev.holdfast.swarm.api.SwarmGateway;
-import dev.holdfast.swarm.cluster.KnownManagers;
-import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
-import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.EngineReplies;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.journal.ForceResult;
-import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.holdfast.swarm.config.HealConfig;
-import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.EngineClient;
 import java.io.IOException;

@@ -2,12 +2,12 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.api.ApiReply;
-import dev.holdfast.swarm.api.EngineReplies;
-import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.EngineReplies;
+import dev.holdfast.swarm.core.cluster.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.plan.Reason;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.core.config.HealMode;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

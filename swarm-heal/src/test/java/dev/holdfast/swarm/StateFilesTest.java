@@ -3,9 +3,8 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import dev.holdfast.swarm.cluster.ClusterFacts;
-import dev.holdfast.swarm.cluster.KnownManagers;
-import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.io.RandomAccessFile;

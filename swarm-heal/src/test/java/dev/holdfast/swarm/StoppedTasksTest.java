@@ -2,12 +2,12 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.api.ApiReply;
-import dev.holdfast.swarm.cluster.SwarmService;
-import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.cluster.SwarmTask;
-import dev.holdfast.swarm.cluster.TaskContainer;
-import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.services.FakeServices;
 import java.nio.file.Path;
 import java.time.Instant;

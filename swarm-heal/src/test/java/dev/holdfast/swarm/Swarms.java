@@ -1,14 +1,14 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.api.ApiReply;
-import dev.holdfast.swarm.api.EngineReplies;
-import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
-import dev.holdfast.swarm.cluster.ClusterFacts;
-import dev.holdfast.swarm.cluster.ConnectionFault;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.condition.Situation.Evidence;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.EngineReplies;
+import dev.holdfast.swarm.core.cluster.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;

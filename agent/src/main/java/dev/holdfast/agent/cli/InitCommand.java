@@ -14,7 +14,7 @@ import dev.holdfast.agent.init.VipHolderToJoin;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.CheckResult;
 import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;

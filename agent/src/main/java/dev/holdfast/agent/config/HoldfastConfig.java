@@ -2,9 +2,9 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.swarm.config.SwarmConfig;
-import dev.holdfast.swarm.managers.ManagersConfig;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.config.SwarmConfig;
 import java.net.InetSocketAddress;
 import java.util.List;
 

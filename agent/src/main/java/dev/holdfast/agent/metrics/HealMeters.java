@@ -1,12 +1,12 @@
 package dev.holdfast.agent.metrics;
 
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.cluster.Outage;
-import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.Outage;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.ServiceHealth;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;

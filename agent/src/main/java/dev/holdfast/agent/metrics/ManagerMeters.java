@@ -1,10 +1,10 @@
 package dev.holdfast.agent.metrics;
 
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.once.OnceKeeper;
-import dev.holdfast.swarm.plan.Action;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.stream.Stream;

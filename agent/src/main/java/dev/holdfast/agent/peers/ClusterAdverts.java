@@ -2,8 +2,8 @@ package dev.holdfast.agent.peers;
 
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
-import dev.holdfast.swarm.peer.Member;
-import dev.holdfast.swarm.peer.MemberList;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.peers;
 
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
-import dev.holdfast.swarm.peer.Member;
-import dev.holdfast.swarm.peer.MemberList;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Collection;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.peers;
 
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Peers.Heard;
+import dev.holdfast.swarm.api.Peers.Heard;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -77,7 +77,7 @@ public final class PeerReports {
         return Map.copyOf(left);
     }
 
-    /** {@link dev.holdfast.swarm.peer.Peers#expectedBack}. */
+    /** {@link dev.holdfast.swarm.api.Peers#expectedBack}. */
     synchronized Map<String, String> expectedBack(long lostNanos, long nowNanos) {
         Map<String, String> expected = new HashMap<>();
         reports.forEach((agent, last) -> {

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.peers;
 
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.PeerReply;
-import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.PeerRequestHandler;
+import dev.holdfast.swarm.api.PeerRequestHandler;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.Set;
 import java.util.function.Supplier;

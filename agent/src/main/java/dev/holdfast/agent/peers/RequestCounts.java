@@ -1,6 +1,6 @@
 package dev.holdfast.agent.peers;
 
-import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerReply;
 import java.util.Map;
 import java.util.TreeMap;
 

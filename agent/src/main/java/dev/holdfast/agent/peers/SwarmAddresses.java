@@ -2,9 +2,9 @@ package dev.holdfast.agent.peers;
 
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.SwarmHealer;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.net.InetAddress;
 import java.util.LinkedHashSet;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.status;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.CheckResult;
 import java.time.Clock;
 import java.time.DateTimeException;
 import java.time.Duration;

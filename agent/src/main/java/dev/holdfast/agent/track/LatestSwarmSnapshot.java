@@ -1,6 +1,6 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;

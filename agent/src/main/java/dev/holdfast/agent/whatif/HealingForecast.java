@@ -3,9 +3,9 @@ package dev.holdfast.agent.whatif;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.status.HostStatusText;
 import dev.holdfast.swarm.condition.Conditions;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Comparator;
 import java.util.concurrent.TimeUnit;
 

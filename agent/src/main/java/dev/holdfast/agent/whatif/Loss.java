@@ -2,8 +2,8 @@ package dev.holdfast.agent.whatif;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.status.SharedAddresses;
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpPrefix;
 import java.util.ArrayList;

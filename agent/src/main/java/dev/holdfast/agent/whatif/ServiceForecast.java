@@ -1,6 +1,6 @@
 package dev.holdfast.agent.whatif;
 
-import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.Placements;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.whatif;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
 import java.util.List;
 
 /**

@@ -7,7 +7,7 @@ import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.text.ShellWords;
-import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.core.config.HealMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.swarm.peer.PeerReply;
-import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import java.nio.file.Files;
 import java.nio.file.Path;

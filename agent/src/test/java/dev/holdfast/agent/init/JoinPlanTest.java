@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.SharedSettings;
-import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.swarm.peer.Member;
-import dev.holdfast.swarm.peer.MemberList;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;

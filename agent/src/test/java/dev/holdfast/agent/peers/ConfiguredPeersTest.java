@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.config.HoldfastConfig.SignAdverts;
-import dev.holdfast.swarm.peer.Member;
-import dev.holdfast.swarm.peer.MemberList;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Arrays;

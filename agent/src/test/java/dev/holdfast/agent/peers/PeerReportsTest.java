@@ -2,9 +2,9 @@ package dev.holdfast.agent.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.StateVersion;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;

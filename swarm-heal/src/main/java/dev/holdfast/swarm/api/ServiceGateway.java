@@ -1,12 +1,13 @@
 package dev.holdfast.swarm.api;
 
-import dev.holdfast.swarm.cluster.CheckResult;
-import dev.holdfast.swarm.cluster.LoadBalancer;
-import dev.holdfast.swarm.cluster.Placements;
-import dev.holdfast.swarm.cluster.StandaloneContainer;
-import dev.holdfast.swarm.cluster.SwarmService;
-import dev.holdfast.swarm.cluster.SwarmTask;
-import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import java.util.List;
 import java.util.Set;
 

@@ -1,9 +1,10 @@
 package dev.holdfast.swarm.api;
 
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Placements;
-import dev.holdfast.swarm.cluster.Secret;
-import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

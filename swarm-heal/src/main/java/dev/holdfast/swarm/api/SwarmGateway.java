@@ -1,6 +1,8 @@
 package dev.holdfast.swarm.api;
 
-import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.EngineReplies;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.cluster.AdvertiseAddress;
-import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.plan.Plan;
 import org.jspecify.annotations.Nullable;
 
 /** The engine stops the node before it checks the address. After a wrong one, only an engine restart helps. */

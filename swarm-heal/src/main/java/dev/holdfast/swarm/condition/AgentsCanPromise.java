@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Policy {@code quorum} needs at least two configured agents. The promises are requested after all conditions hold. */

@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.journal.ForceAttempts;
 import dev.holdfast.swarm.journal.ForceResult;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Waits for the backoff after a failed force, and for the cooldown after {@code max-attempts} forces, even successful ones. */

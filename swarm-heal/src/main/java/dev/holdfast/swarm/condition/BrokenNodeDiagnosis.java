@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.plan.Reason;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.ArrayList;

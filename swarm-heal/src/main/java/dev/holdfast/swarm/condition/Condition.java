@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.core.plan.Plan;
 import org.jspecify.annotations.Nullable;
 
 /** Something that must hold before a new cluster is forced. Pure: the same situation gives the same answer. */

@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.cluster.AdvertiseAddress;
-import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Requires {@code swarm.enabled}. */

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.cluster.ConnectionFault;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** The engine itself must report that there is no leader. Any other answer, or no answer, forbids a force. */

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** A force makes some problems worse, above all a changed host address. See {@link BrokenNodeDiagnosis}. */

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.swarm.config.Witness;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import org.jspecify.annotations.Nullable;
 

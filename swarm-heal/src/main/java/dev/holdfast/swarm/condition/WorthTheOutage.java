@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.Outage;
-import dev.holdfast.swarm.config.HealMode;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Outage;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**

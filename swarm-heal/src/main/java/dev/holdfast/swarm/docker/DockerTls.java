@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.docker;
 
 import com.github.dockerjava.transport.SSLConfig;
-import dev.holdfast.swarm.cluster.SwarmCa;
+import dev.holdfast.swarm.probe.SwarmCa;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

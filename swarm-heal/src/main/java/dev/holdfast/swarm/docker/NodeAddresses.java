@@ -4,7 +4,7 @@ import static dev.holdfast.swarm.docker.EngineJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.host.LocalAddresses;
 import java.io.IOException;
 import java.net.Inet6Address;

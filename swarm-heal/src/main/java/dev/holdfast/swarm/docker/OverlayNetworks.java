@@ -6,9 +6,9 @@ import static dev.holdfast.swarm.docker.EngineJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.api.ApiReply;
-import dev.holdfast.swarm.cluster.ConnectionFault;
-import dev.holdfast.swarm.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.docker;
 
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

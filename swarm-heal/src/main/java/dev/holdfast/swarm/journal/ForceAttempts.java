@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.journal;
 
-import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.journal;
 
-import dev.holdfast.swarm.plan.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 
 /** The result of a force. It comes from the state afterwards, not from the engine's answer. */
 public enum ForceResult implements LabelledEnum {

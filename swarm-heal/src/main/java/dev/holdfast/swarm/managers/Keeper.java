@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.plan.Plan;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.managers;
 
+import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.api.SwarmAdministration;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.PeerReply;
-import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
-import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import java.util.function.BooleanSupplier;
 
 /**

@@ -1,11 +1,12 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.managers;
 
+import dev.holdfast.swarm.core.config.ManagersConfig.MaintenanceMode;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.LabelledEnum;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

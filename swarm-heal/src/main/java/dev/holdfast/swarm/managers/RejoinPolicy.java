@@ -1,20 +1,20 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.cluster.AdvertiseAddress;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.SwarmCa;
-import dev.holdfast.swarm.cluster.SwarmObjects;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
-import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
-import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
-import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmObjects;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.ManagersConfig.RejoinMode;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.probe.SwarmCa;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -269,7 +269,7 @@ final class RejoinPolicy {
      * @param address the address the Swarm knew it by, empty if none
      * @param port its raft port, 1 to 65535
      * @param manager whether it was a manager, as a leader last reported
-     * @param epoch the epoch of its copy of the cluster, see {@link dev.holdfast.swarm.peer.StateVersion#epoch()}
+     * @param epoch the epoch of its copy of the cluster, see {@link dev.holdfast.swarm.core.peer.StateVersion#epoch()}
      * @param trustRoot the certificate of the cluster's CA, PEM; null if it is not known
      * @param availability as a leader last reported; null if it is not known
      */

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.host.StateFolder;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,9 +1,10 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.cluster.SwarmNode;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

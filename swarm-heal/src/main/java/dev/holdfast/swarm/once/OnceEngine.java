@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.once;
 
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.TaskContainer;
-import dev.holdfast.swarm.peer.TaskAssignments;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.peer.TaskAssignments;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

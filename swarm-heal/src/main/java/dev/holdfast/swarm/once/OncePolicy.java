@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.once;
 
-import dev.holdfast.swarm.cluster.TaskContainer;
-import dev.holdfast.swarm.peer.TaskAssignments;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.peer.TaskAssignments;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.probe;
 
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.SwarmCa;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.host.ProcNet;
 import java.io.IOException;
 import java.net.BindException;

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.probe;
 
-import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import java.net.InetAddress;

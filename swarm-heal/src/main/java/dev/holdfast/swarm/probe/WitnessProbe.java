@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.probe;
 
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.swarm.host.LocalAddresses;
 import java.io.IOException;

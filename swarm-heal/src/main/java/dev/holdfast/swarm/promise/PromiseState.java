@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.promise;
 
-import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.reason.Reason;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

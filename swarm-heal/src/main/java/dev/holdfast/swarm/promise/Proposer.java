@@ -1,14 +1,14 @@
 package dev.holdfast.swarm.promise;
 
-import dev.holdfast.swarm.cluster.RaftMembership;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.RaftMembership;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.host.HealClock;
-import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.PeerReply;
-import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.repair;
 
-import dev.holdfast.swarm.api.ApiReply;
-import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Plan;
-import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

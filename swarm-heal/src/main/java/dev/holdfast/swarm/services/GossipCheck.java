@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
-import dev.holdfast.swarm.cluster.CheckResult;
-import dev.holdfast.swarm.cluster.LoadBalancer;
-import dev.holdfast.swarm.cluster.SwarmNode;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;

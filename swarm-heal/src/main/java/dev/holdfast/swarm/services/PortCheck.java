@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.cluster.CheckResult;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.ServiceList;
-import dev.holdfast.swarm.cluster.SwarmNode;
-import dev.holdfast.swarm.cluster.SwarmService;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.ServiceList;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.ArrayList;
 import java.util.List;

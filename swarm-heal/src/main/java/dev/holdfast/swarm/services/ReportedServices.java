@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.cluster.CheckResult;
-import dev.holdfast.swarm.cluster.DataRisk;
-import dev.holdfast.swarm.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.DataRisk;
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

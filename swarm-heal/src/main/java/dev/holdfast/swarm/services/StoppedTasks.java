@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.cluster.ServiceList;
-import dev.holdfast.swarm.cluster.SwarmService;
-import dev.holdfast.swarm.cluster.SwarmTask;
-import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.ServiceList;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.host.StateFolder;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.cluster.DataRisk;
-import dev.holdfast.swarm.cluster.Outage;
-import dev.holdfast.swarm.cluster.Placements;
-import dev.holdfast.swarm.cluster.SwarmService;
-import dev.holdfast.swarm.cluster.SwarmTask;
-import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.DataRisk;
+import dev.holdfast.swarm.core.cluster.Outage;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

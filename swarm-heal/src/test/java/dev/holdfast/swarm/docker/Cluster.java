@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.docker;
 
-import dev.holdfast.swarm.api.SwarmClassifier;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmClassifier;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.TaskContainer;
-import dev.holdfast.swarm.peer.TaskAssignments;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.peer.TaskAssignments;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

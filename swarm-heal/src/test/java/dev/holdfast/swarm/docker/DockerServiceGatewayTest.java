@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Container;
-import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import dev.holdfast.swarm.docker.EngineJson.EngineTask;
 import java.io.IOException;

@@ -3,13 +3,13 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
-import dev.holdfast.swarm.cluster.ConnectionFault;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.Secret;
-import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.Swarms;
-import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

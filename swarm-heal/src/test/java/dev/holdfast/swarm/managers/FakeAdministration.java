@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmAdministration;
-import dev.holdfast.swarm.cluster.Placements;
-import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

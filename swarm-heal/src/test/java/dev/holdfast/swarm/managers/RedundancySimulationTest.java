@@ -2,13 +2,14 @@ package dev.holdfast.swarm.managers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.cluster.SwarmNode;
-import dev.holdfast.swarm.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
-import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
-import dev.holdfast.swarm.plan.Action;
-import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.config.ManagersConfig.MaintenanceMode;
+import dev.holdfast.swarm.core.config.ManagersConfig.RejoinMode;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

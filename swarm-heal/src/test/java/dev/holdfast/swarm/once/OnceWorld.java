@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.once;
 
 import dev.holdfast.swarm.MemoryFiles;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.peer.TaskAssignments;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.once.OnceKeeper.Freezer;
 import dev.holdfast.swarm.peer.NoPeers;
-import dev.holdfast.swarm.peer.TaskAssignments;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

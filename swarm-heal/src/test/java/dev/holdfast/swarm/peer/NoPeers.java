@@ -1,6 +1,9 @@
 package dev.holdfast.swarm.peer;
 
-import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.time.Duration;
 import java.util.List;
 

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.probe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import java.io.IOException;
 import java.net.InetAddress;

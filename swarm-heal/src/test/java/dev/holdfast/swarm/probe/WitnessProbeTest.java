@@ -3,8 +3,8 @@ package dev.holdfast.swarm.probe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.Swarms;
-import dev.holdfast.swarm.cluster.Endpoint;
-import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import java.net.InetAddress;
 import java.net.ServerSocket;

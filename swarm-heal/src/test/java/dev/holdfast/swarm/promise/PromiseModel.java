@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.promise;
 
-import dev.holdfast.swarm.cluster.RaftMembership;
-import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.peer.PeerReply;
-import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.RaftMembership;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

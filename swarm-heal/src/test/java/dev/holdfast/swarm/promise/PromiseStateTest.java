@@ -3,10 +3,10 @@ package dev.holdfast.swarm.promise;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.util.List;
 import java.util.TreeMap;

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.api.ApiReply;
-import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.Journal;
 import java.nio.file.Path;

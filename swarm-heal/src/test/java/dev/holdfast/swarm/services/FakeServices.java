@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
-import dev.holdfast.swarm.cluster.CheckResult;
-import dev.holdfast.swarm.cluster.Placements;
-import dev.holdfast.swarm.cluster.SwarmService;
-import dev.holdfast.swarm.cluster.SwarmTask;
-import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.host.StateFolder;
 import java.util.List;
 import java.util.Map;

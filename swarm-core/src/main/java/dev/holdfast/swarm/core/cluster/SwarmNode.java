@@ -1,0 +1,68 @@
+package dev.holdfast.swarm.core.cluster;
+
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node in {@code GET /nodes}, manager or worker, as the leader reports it.
+ *
+ * @param id the Swarm's node id
+ * @param hostname empty if unknown
+ * @param role the desired role: {@code manager} or {@code worker}
+ * @param availability {@code active}, {@code pause} or {@code drain}
+ * @param state {@code ready}, {@code down}, {@code disconnected} or {@code unknown}
+ * @param address the IP address the leader sees it at, empty if unknown
+ * @param version the index that an update of its spec must repeat; it grows with every change of the node
+ * @param labels the keys of its labels, which constraints of services use
+ * @param manager its raft membership; null for a worker, and for a manager that is not a raft member
+ */
+public record SwarmNode(
+        String id,
+        String hostname,
+        String role,
+        String availability,
+        String state,
+        String address,
+        long version,
+        Set<String> labels,
+        @Nullable Manager manager) {
+
+    /** {@return a copy with another raft membership} */
+    public SwarmNode withManager(Manager other) {
+        return new SwarmNode(id, hostname, role, availability, state, address, version, labels, other);
+    }
+
+    /** {@return whether its role is manager, whether or not it takes part in raft} */
+    public boolean isManagerByRole() {
+        return role.equals("manager");
+    }
+
+    /** {@return whether the leader has neither heard it nor given it up} That is normal for some seconds after an election. */
+    public boolean isUnknown() {
+        return state.equals("unknown");
+    }
+
+    /** {@return whether the leader receives its heartbeats} */
+    public boolean isReady() {
+        return state.equals("ready");
+    }
+
+    /** {@return whether it takes tasks} */
+    public boolean isActive() {
+        return availability.equals("active");
+    }
+
+    /** {@return whether it keeps its tasks, but takes no new ones} */
+    public boolean isPaused() {
+        return availability.equals("pause");
+    }
+
+    /**
+     * {@return the host's address, empty if unknown} Prefers the raft address, because the leader may list itself as
+     * 0.0.0.0.
+     */
+    public String hostAddress() {
+        Endpoint raft = manager == null ? null : manager.endpoint();
+        return raft == null ? address : raft.host();
+    }
+}

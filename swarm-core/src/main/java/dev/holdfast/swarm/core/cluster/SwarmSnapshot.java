@@ -1,0 +1,85 @@
+package dev.holdfast.swarm.core.cluster;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A classified observation.
+ *
+ * @param state the classification
+ * @param detail why, with the engine's message if any
+ * @param fault null unless the state is {@link SwarmState#DOCKER_DOWN}
+ * @param nodeId empty if the node is in no swarm
+ * @param nodeAddress the address the Swarm knows this node by, empty if none
+ * @param managers with a leader: its list of managers. Without: the engine's {@code RemoteManagers}
+ * @param nodes with a leader: all nodes as it knows them. Without: empty
+ * @param cluster null unless the control plane answered
+ * @param observedNanos when the observation was complete, on the healer's monotonic clock
+ */
+public record SwarmSnapshot(
+        SwarmState state,
+        String detail,
+        @Nullable ConnectionFault fault,
+        String nodeId,
+        String nodeAddress,
+        List<Manager> managers,
+        List<SwarmNode> nodes,
+        @Nullable ClusterFacts cluster,
+        long observedNanos) {
+
+    /** The healer does not act on older data. More than the longest poll interval plus the slowest round of probes. */
+    public static final Duration MAX_AGE = Duration.ofSeconds(15);
+
+    /** The detail of an engine that is in no Swarm and reports no error. */
+    public static final String IN_NO_SWARM = "the engine is in no swarm";
+
+    public SwarmSnapshot {
+        managers = List.copyOf(managers);
+        nodes = List.copyOf(nodes);
+    }
+
+    /** {@return this node as the leader knows it; empty without a leader, and if the leader has no such node} */
+    public Optional<SwarmNode> self() {
+        return node(nodeId);
+    }
+
+    /** {@return a node as the leader knows it; empty without a leader, and if the leader has no such node} */
+    public Optional<SwarmNode> node(String id) {
+        return nodes.stream().filter(node -> node.id().equals(id)).findFirst();
+    }
+
+    /** {@return whether it is older than {@link #MAX_AGE}} */
+    public boolean isStale(long nowNanos) {
+        return nowNanos - observedNanos > MAX_AGE.toNanos();
+    }
+
+    /** {@return the managers that the leader reaches} */
+    public List<Manager> reachedManagers() {
+        return managers.stream().filter(Manager::isReached).toList();
+    }
+
+    /** {@return the ids of the ready nodes} */
+    public Set<String> readyNodes() {
+        return nodes.stream().filter(SwarmNode::isReady).map(SwarmNode::id).collect(Collectors.toSet());
+    }
+
+    /** The highest raft index of any node entry; zero without a leader. Within one cluster, greater means newer. */
+    public long index() {
+        return nodes.stream().mapToLong(SwarmNode::version).max().orElse(0);
+    }
+
+    /** {@return the leader, if there is one and this node may know it} */
+    public Optional<Manager> leader() {
+        return managers.stream().filter(Manager::leader).findFirst();
+    }
+
+    /** {@return whether this node leads the swarm: the only proof that a force succeeded} */
+    public boolean selfIsLeader() {
+        return state == SwarmState.HAS_LEADER
+                && leader().filter(m -> m.id().equals(nodeId)).isPresent();
+    }
+}

@@ -1,0 +1,20 @@
+package dev.holdfast.swarm.core.cluster;
+
+/**
+ * A running container of a service on this engine, which lists it even without a leader.
+ *
+ * @param container its id
+ * @param taskId the Swarm's task id
+ * @param nodeId this node's id when the task was started
+ * @param labelled whether the container itself has the label {@code holdfast.once}; only managers know the service's
+ *     labels
+ * @param paused whether somebody paused it with {@code docker pause}
+ */
+public record TaskContainer(
+        String container,
+        String taskId,
+        String serviceId,
+        String service,
+        String nodeId,
+        boolean labelled,
+        boolean paused) {}

@@ -1,0 +1,74 @@
+package dev.holdfast.swarm.core.config;
+
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * {@code swarm.heal}. The reader of the configuration checks the ranges.
+ *
+ * @param mode {@code policy}
+ * @param hold how long the swarm must have had no leader, without a break; more than zero
+ * @param witnesses who must answer; empty means the default gateway
+ * @param backoffMin shortest pause after a failed force, more than zero
+ * @param backoffMax longest, at least {@code backoffMin}
+ * @param maxAttempts force calls in a row before {@code cooldown}, 1 or more. A successful one counts too, so that a
+ *     swarm that keeps failing is left to the operator
+ * @param cooldown pause after {@code maxAttempts}, more than zero
+ * @param patience how long to wait for the other managers while every service still runs; zero: not at all
+ * @param restartEngine the command that restarts this host's engine, beginning with the absolute path of a program;
+ *     empty: it is never restarted
+ * @param bootGrace how long to wait for the other managers if this one has just started too; zero: no extra wait
+ */
+public record HealConfig(
+        HealMode mode,
+        Duration hold,
+        List<Witness> witnesses,
+        Duration backoffMin,
+        Duration backoffMax,
+        int maxAttempts,
+        Duration cooldown,
+        Duration bootGrace,
+        Duration patience,
+        List<String> restartEngine) {
+
+    public static final List<String> RESTART_BY_SYSTEMD = List.of("/usr/bin/systemctl", "restart", "docker");
+
+    public HealConfig {
+        witnesses = List.copyOf(witnesses);
+        restartEngine = List.copyOf(restartEngine);
+    }
+
+    /** {@return the defaults of the configuration file, without a command that restarts the engine: that depends on the engine} */
+    public static HealConfig defaults() {
+        return new HealConfig(
+                HealMode.GUARDED,
+                Duration.ofSeconds(30),
+                List.of(),
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(60),
+                3,
+                Duration.ofMinutes(10),
+                Duration.ofMinutes(5),
+                Duration.ofMinutes(10),
+                List.of());
+    }
+
+    HealConfig withMode(HealMode changed) {
+        return new HealConfig(
+                changed,
+                hold,
+                witnesses,
+                backoffMin,
+                backoffMax,
+                maxAttempts,
+                cooldown,
+                bootGrace,
+                patience,
+                restartEngine);
+    }
+
+    /** {@return the configured witnesses, or the default gateway} */
+    public List<Witness> effectiveWitnesses() {
+        return witnesses.isEmpty() ? List.of(new Witness.Gateway()) : witnesses;
+    }
+}

@@ -1,0 +1,51 @@
+package dev.holdfast.swarm.core.peer;
+
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An agent's report about itself.
+ *
+ * @param agent its name ({@code holdfast.node}), unique among the agents
+ * @param master whether it holds a virtual address
+ * @param state its Swarm state; null before its first poll, or if it does not watch one
+ * @param stateMillis how long it has been in that state, in milliseconds
+ * @param nodeId its node id in the Swarm, empty if none
+ * @param nodeAddress the address the Swarm knows that node by
+ * @param clusterId empty if not known
+ * @param leaderId the node id of the leader it sees, empty without one
+ * @param lineage how new its copy of the cluster is
+ * @param observes whether it only says what it would do
+ * @param runningServices the ids of the services that have a container on its host; null if not reported, e.g. by a manager with a leader
+ */
+public record AgentReport(
+        String agent,
+        boolean master,
+        @Nullable SwarmState state,
+        long stateMillis,
+        String nodeId,
+        String nodeAddress,
+        String clusterId,
+        String leaderId,
+        StateVersion lineage,
+        boolean observes,
+        @Nullable Set<String> runningServices) {
+
+    /** A host with more services does not list them. */
+    public static final int MAX_SERVICES = 200;
+
+    public AgentReport {
+        runningServices = runningServices == null || runningServices.size() > MAX_SERVICES ? null : runningServices;
+    }
+
+    /** {@return whether its manager runs and has no leader, or can't tell for a moment} */
+    public boolean runsWithoutLeader() {
+        return state == SwarmState.NO_LEADER || state == SwarmState.ELECTING || state == SwarmState.STARTING;
+    }
+
+    /** {@return whether it may heal because it holds a virtual address} */
+    public boolean mayHeal() {
+        return master && !observes;
+    }
+}

@@ -1,0 +1,171 @@
+package dev.holdfast.swarm.core.peer;
+
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The hosts of a cluster. Every agent keeps a copy and merges the others' into it, in any order. So one host can make a
+ * change, also while others are away. Promises wait until the change is {@linkplain #confirmedBy confirmed};
+ * {@code docs/healing-quorum.md} explains why. Pure.
+ *
+ * @param entries by name, with the forgotten hosts
+ * @param signing never goes back
+ */
+public record MemberList(List<Member> entries, Signing signing) {
+    /** The list of an agent that knows nobody. */
+    public static final MemberList EMPTY = new MemberList(List.of(), Signing.OFF);
+
+    /** The list must fit into one message. Further names are ignored. */
+    public static final int MAX_ENTRIES = 128;
+
+    /** The steps to signed adverts. Hosts that are one step apart still hear each other. */
+    public enum Signing {
+        /** Signed adverts are understood, but not sent. */
+        OFF,
+        /** They are sent, but not required. */
+        STARTED,
+        /** All members send them, so others are refused. */
+        REQUIRED
+    }
+
+    public MemberList {
+        SortedMap<String, Member> byName = new TreeMap<>();
+        for (Member entry : entries) {
+            if (byName.size() < MAX_ENTRIES || byName.containsKey(entry.name())) {
+                byName.merge(entry.name(), entry, Member::merge);
+            }
+        }
+        entries = List.copyOf(byName.values());
+    }
+
+    /** {@return the entries that are not forgotten} */
+    public List<Member> members() {
+        return entries.stream().filter(Member::present).toList();
+    }
+
+    /** {@return the entry with this name, also a forgotten one} */
+    public Optional<Member> entry(String name) {
+        return entries.stream().filter(entry -> entry.name().equals(name)).findFirst();
+    }
+
+    /** {@return whether a member has this name} */
+    public boolean has(String name) {
+        return entry(name).filter(Member::present).isPresent();
+    }
+
+    /** {@return whether a member or a forgotten host has this address} */
+    public boolean knows(InetAddress address) {
+        return entries.stream().anyMatch(entry -> entry.details().has(address));
+    }
+
+    /** {@return whether only forgotten hosts have this address} */
+    public boolean forgot(InetAddress address) {
+        return knows(address)
+                && members().stream().noneMatch(member -> member.details().has(address));
+    }
+
+    /** {@return the newest of both lists} */
+    public MemberList merge(MemberList other) {
+        return new MemberList(
+                        Stream.concat(entries.stream(), other.entries.stream()).toList(), signing)
+                .atLeast(other.signing);
+    }
+
+    /** {@return the list with a new or reinstalled host} It replaces a member at the same address. */
+    public MemberList join(String name, Member.Details details) {
+        MemberList next = this;
+        for (Member member : members()) {
+            if (member.details().samePlaceAs(details)) {
+                next = next.forget(member.name());
+            }
+        }
+        return next.admit(name, details);
+    }
+
+    private MemberList admit(String name, Member.Details details) {
+        long generation = entry(name)
+                .map(old -> old.generation() + (old.present() ? 2 : 1))
+                .orElse(1L);
+        return with(new Member(name, generation, false, 0, details));
+    }
+
+    /** {@return the list with what a running agent says about itself} A forgotten host that runs is a member again. */
+    public MemberList describe(String name, Member.Details details) {
+        Member old = entry(name).orElse(null);
+        if (old == null) {
+            return join(name, details);
+        }
+        if (!old.present()) {
+            return admit(name, details);
+        }
+        return old.details().equals(details)
+                ? this
+                : with(new Member(name, old.generation(), old.confirmed(), old.revision() + 1, details));
+    }
+
+    /** {@return the list without this member} */
+    public MemberList forget(String name) {
+        return entry(name)
+                .filter(Member::present)
+                .map(old -> with(new Member(name, old.generation() + 1, false, 0, old.details())))
+                .orElse(this);
+    }
+
+    private MemberList with(Member entry) {
+        return merge(new MemberList(List.of(entry), signing));
+    }
+
+    /** {@return the list at this step of signing, unless it is further} */
+    public MemberList atLeast(Signing step) {
+        return step.compareTo(signing) > 0 ? new MemberList(entries, step) : this;
+    }
+
+    /** {@return the list that requires signed adverts, once all members send them} */
+    public MemberList finishSigning() {
+        return signing == Signing.STARTED
+                        && members().stream()
+                                .allMatch(member -> member.details().signs())
+                ? atLeast(Signing.REQUIRED)
+                : this;
+    }
+
+    /** {@return a text that is equal for lists with the same joins and removals} */
+    public String version() {
+        return entries.stream()
+                .map(entry -> entry.name() + "=" + entry.generation())
+                .collect(Collectors.joining(","));
+    }
+
+    /** {@return whether majorities may be counted from this list} */
+    public boolean confirmed() {
+        return entries.stream().allMatch(Member::confirmed);
+    }
+
+    /**
+     * Confirms the open changes if the holders are a majority of every list that some of these changes could have made.
+     * In the worst of those lists, a changed host is a member exactly if it is not a holder. The first list of a cluster
+     * needs all its hosts, and at least two.
+     *
+     * @param holders the agents that have stored this {@link #version}
+     */
+    public MemberList confirmedBy(Set<String> holders) {
+        long votes = members().stream()
+                .filter(member -> member.confirmed() && holders.contains(member.name()))
+                .count();
+        long missing = entries.stream()
+                .filter(entry -> (entry.present() || !entry.confirmed()) && !holders.contains(entry.name()))
+                .count();
+        return votes > missing || (missing == 0 && members().size() > 1) ? confirm() : this;
+    }
+
+    /** {@return the list with all changes confirmed, without a count} */
+    public MemberList confirm() {
+        return new MemberList(entries.stream().map(Member::confirm).toList(), signing);
+    }
+}

@@ -1,0 +1,137 @@
+package dev.holdfast.swarm.core.peer;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmObjects;
+import dev.holdfast.swarm.core.reason.Reason;
+import java.util.List;
+
+/** The reply to a {@link PeerRequest}. */
+public sealed interface PeerReply {
+
+    /** {@return a refusal; an empty detail defaults to the reason's text} */
+    static PeerReply refused(Reason reason, String detail) {
+        return new Refused(reason.label(), detail.isEmpty() ? reason.text() : detail);
+    }
+
+    /** {@return why the request failed, as text} */
+    default String objection() {
+        return switch (this) {
+            case Refused(String reason, String detail) -> reason + (detail.isEmpty() ? "" : ", " + detail);
+            case NotPromised(String reason, String detail, long _) -> reason + (detail.isEmpty() ? "" : ", " + detail);
+            case NoAnswer(String detail) -> "no answer, " + detail;
+            default -> "unexpected answer";
+        };
+    }
+
+    record Report(AgentReport theirs) implements PeerReply {}
+
+    /** The peer's status, and the time on its clock. */
+    record Status(Document status, long epochSecond) implements PeerReply {}
+
+    /** JSON that may be longer than a message. It travels compressed. */
+    record Document(String json) {}
+
+    /** The test packets that the peer listens for. */
+    record Probed(List<Packet> packets) implements PeerReply {
+
+        /**
+         * One kind of test packet.
+         *
+         * @param arrived whether the other host's packet has arrived
+         * @param error the errno of sending this host's; 0 if it went out
+         */
+        public record Packet(String id, boolean arrived, int error) {}
+    }
+
+    /** Whether the peer reached the manager. */
+    record Reached(boolean answers) implements PeerReply {}
+
+    /** What the leader says of a node. */
+    record Standing(String clusterId, NodeStatus standing) implements PeerReply {}
+
+    /** What the leader says of a node and its tasks. */
+    record Word(TaskAssignments word) implements PeerReply {}
+
+    /**
+     * A join token and the managers to join.
+     *
+     * @param token for the role that the answering agent chose
+     */
+    record Tokens(Secret token, List<Endpoint> managers) implements PeerReply {
+
+        public Tokens {
+            managers = List.copyOf(managers);
+        }
+    }
+
+    record Inventory(String clusterId, SwarmObjects inventory) implements PeerReply {}
+
+    /**
+     * The peer has promised, and has saved its promise.
+     *
+     * @param nodeId the Swarm node it is or was last on, also while its engine does not run; empty if none
+     * @param worker whether its node is a worker now
+     */
+    record Promised(long epoch, String nodeId, boolean worker) implements PeerReply {}
+
+    /**
+     * The peer does not promise.
+     *
+     * @param reason the label of a {@link Reason}
+     * @param highest the greatest epoch it knows of
+     */
+    record NotPromised(String reason, String detail, long highest) implements PeerReply {}
+
+    /** It was done as asked. */
+    record Done(String detail) implements PeerReply {}
+
+    /** The peer refuses, for a named reason. */
+    record Refused(String reason, String detail) implements PeerReply {}
+
+    /** There was no answer, or none that could be understood. Never sent. */
+    record NoAnswer(String detail) implements PeerReply {}
+
+    /**
+     * A node's status according to a leader, for an agent whose own engine has none.
+     *
+     * @param kind what the leader's list says
+     * @param demoted whether the node was last seen there as a worker by role, which only a person or an agent can cause
+     */
+    record NodeStatus(Kind kind, boolean demoted) {
+
+        /** {@return whether the leader lists this node as a reachable manager or a worker, so that it must not leave} */
+        public boolean belongs() {
+            return kind == Kind.REACHABLE || kind == Kind.WORKER;
+        }
+
+        public enum Kind {
+            /** A manager that takes part in raft, and is reached. */
+            REACHABLE,
+            /** A member of raft that is not reached. */
+            UNREACHABLE,
+            /** A manager by role that is not a member of raft. */
+            LIMBO,
+            /** A worker by role. */
+            WORKER,
+            /** The leader has no such node. */
+            ABSENT
+        }
+    }
+
+    /** The peer's member list, after it has merged the caller's. */
+    record Members(MemberList theirs) implements PeerReply {}
+
+    /**
+     * What a new host needs to know.
+     *
+     * @param lines the settings that the hosts share, in HOCON
+     * @param running the members that answer now, with the peer itself
+     */
+    record Settings(List<String> lines, MemberList members, List<String> running) implements PeerReply {
+        public Settings {
+            lines = List.copyOf(lines);
+            running = List.copyOf(running);
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package dev.holdfast.swarm.core.peer;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import java.util.List;
+import java.util.Set;
+
+/** What one agent asks of another. */
+public sealed interface PeerRequest {
+
+    /** Exchanges reports: answered with {@link PeerReply.Report}. */
+    record Report(AgentReport mine) implements PeerRequest {}
+
+    /** This agent is being stopped on purpose, perhaps with its host: answered with {@link PeerReply.Done}. */
+    record Leaving() implements PeerRequest {}
+
+    /** An operator handed over this host's address, perhaps for maintenance: answered with {@link PeerReply.Done}. */
+    record HandedOver() implements PeerRequest {}
+
+    /**
+     * Asks for the status that people read: answered with {@link PeerReply.Status}.
+     *
+     * @param brief only what a view of many hosts needs
+     */
+    record Status(boolean brief) implements PeerRequest {}
+
+    /**
+     * One round of {@code doctor}'s test packets: answered with {@link PeerReply.Probed}.
+     *
+     * @param from an address of the asking host
+     * @param to an address of the asked host
+     * @param token the same in all rounds of one measurement
+     * @param round from 0 on
+     * @param wanted the ids of the packets to send
+     */
+    record Probe(String from, String to, int token, int round, List<String> wanted) implements PeerRequest {}
+
+    /** Probes a manager indirectly, as in SWIM: answered with {@link PeerReply.Reached}. */
+    record Reach(Endpoint manager) implements PeerRequest {}
+
+    /** Asks for a node's status in the leader's list: answered with {@link PeerReply.Standing}. */
+    record Standing(String nodeId) implements PeerRequest {}
+
+    /** Asks for the leader's view of a node, its once tasks and its tasks of these services: answered with {@link PeerReply.Word}. */
+    record Word(String nodeId, Set<String> serviceIds) implements PeerRequest {
+
+        public Word {
+            serviceIds = Set.copyOf(serviceIds);
+            if (!nodeId.matches("[a-z0-9]{1,40}")) {
+                throw new IllegalArgumentException("a node id has letters and digits");
+            }
+        }
+    }
+
+    /**
+     * Asks for a join token: answered with {@link PeerReply.Tokens}.
+     *
+     * @param clusterId the cluster the asking agent means
+     * @param formerNodeId its former node id as a manager of that cluster
+     */
+    record Tokens(String clusterId, String formerNodeId) implements PeerRequest {}
+
+    /** Asks for the Swarm's objects: answered with {@link PeerReply.Inventory}. */
+    record Inventory() implements PeerRequest {}
+
+    /** Asks to check the services now. Answered with {@link PeerReply.Done} at once; the result appears in the status. */
+    record CheckServices() implements PeerRequest {}
+
+    /**
+     * Asks for a promise not to force or support another force: answered with {@link PeerReply.Promised} or
+     * {@link PeerReply.NotPromised}.
+     *
+     * @param identity of the asking agent's promise state; changes after its state directory was lost
+     * @param epoch the number the force should have, 1 to {@value #MAX_EPOCH}
+     * @param called the epoch of its last force, 0 if none; it never forces with an epoch between this one and {@code epoch}
+     * @param nodeId the node that would be forced
+     * @param clusterId empty if not known
+     * @param lineage how new its copy is
+     * @param agents how many agents count for its majority, itself included
+     */
+    record Promise(
+            String identity, long epoch, long called, String nodeId, String clusterId, StateVersion lineage, int agents)
+            implements PeerRequest {
+
+        /** Far more than anybody will ever need, and small enough that adding one cannot overflow. */
+        public static final long MAX_EPOCH = 1L << 53;
+
+        public Promise {
+            if (epoch < 1 || epoch > MAX_EPOCH || called < 0 || called >= epoch || lineage.epoch() > MAX_EPOCH) {
+                throw new IllegalArgumentException("epochs out of range: " + epoch + " after " + called);
+            }
+            if (identity.isEmpty()
+                    || nodeId.isEmpty()
+                    || identity.length() + nodeId.length() + clusterId.length() > 400) {
+                throw new IllegalArgumentException("identity or node is missing, or the ids are too long");
+            }
+        }
+    }
+
+    /**
+     * Releases the promises for the caller's unused epochs in {@code (after, through]}: answered with
+     * {@link PeerReply.Done}.
+     *
+     * @param identity as in {@link Promise}
+     */
+    record Release(String identity, long after, long through) implements PeerRequest {
+
+        public Release {
+            if (identity.isEmpty() || after < 0 || through < after || through > Promise.MAX_EPOCH) {
+                throw new IllegalArgumentException("epochs out of range: " + after + " to " + through);
+            }
+        }
+    }
+
+    /**
+     * Asks the agent with the newer copy to heal as if it were MASTER, for 15 s. Answered with {@link PeerReply.Done}.
+     */
+    record Heal() implements PeerRequest {}
+
+    /** Exchanges the member lists: answered with {@link PeerReply.Members}. */
+    record Members(MemberList mine) implements PeerRequest {}
+
+    /** Asks what a new host needs to know: answered with {@link PeerReply.Settings}. */
+    record Settings() implements PeerRequest {}
+
+    /** Adds a new or reinstalled host to the members: answered with {@link PeerReply.Done}. */
+    record Join(String name, Member.Details details) implements PeerRequest {}
+
+    /**
+     * A {@link Promise} that only an agent with the same members may give.
+     *
+     * @param members the checksum of {@link MemberList#version()}
+     */
+    record Vote(String members, Promise promise) implements PeerRequest {}
+}

@@ -1,0 +1,8 @@
+/**
+ * The messages between agents about the Swarm, and the interface that sends them. Transport and authentication are
+ * elsewhere.
+ */
+@NullMarked
+package dev.holdfast.swarm.core.peer;
+
+import org.jspecify.annotations.NullMarked;

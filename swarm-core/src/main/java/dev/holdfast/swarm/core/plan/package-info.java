@@ -1,0 +1,5 @@
+/** What to do and why: the plans, actions and reasons that status, log, journal and metrics share. */
+@NullMarked
+package dev.holdfast.swarm.core.plan;
+
+import org.jspecify.annotations.NullMarked;

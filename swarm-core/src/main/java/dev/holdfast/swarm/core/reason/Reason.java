@@ -1,0 +1,202 @@
+package dev.holdfast.swarm.core.reason;
+
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.config.HealMode;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.Set;
+
+/**
+ * Why something is done, or is not: one name, shared by status, log, journal, metrics and tests. Each also has a text
+ * for users.
+ */
+public enum Reason implements LabelledEnum {
+
+    // Healing: nothing to do, or something to wait for.
+
+    /** {@code swarm.enabled = false}. */
+    DISABLED("switched off"),
+    NOT_MASTER("only the MASTER does this"),
+    FIRST_LOOK("the engine has not answered yet"),
+    HAS_LEADER("the swarm has a leader"),
+    HOLD("no leader, but not yet for long enough"),
+    BOOT_GRACE("no leader since the engine or the host started; the other managers may still come"),
+    RETURN_GRACE("another manager has come back; if it has a leader, this node rejoins by itself"),
+    GONE_GRACE("another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
+    BETTER_CANDIDATE("another agent has the newer state and should heal"),
+    NEWER_COPY_AWAY("the swarm went on without this host; waiting for the manager with the newer copy to return"),
+    SERVICES_RUN("a force would interrupt services and bring none back; waiting for the other managers"),
+    EXPECTED_BACK("a manager left on purpose and is expected back"),
+    NETWORK_DEAD("the overlay network of this node is dead: no name resolves, and no task starts"),
+    BACKOFF("the last try did not help; pausing"),
+    COOLDOWN("too many forces in a row; pausing, check the swarm"),
+    QUORUM_LOST("the swarm has lost its quorum permanently, as far as this host can see"),
+
+    // Healing: why a MASTER does not force although the Swarm is unhealthy.
+
+    /** {@link ConnectionFault#NOT_RUNNING}, {@link ConnectionFault#NO_ANSWER} or {@link ConnectionFault#NOT_UNDERSTOOD}. */
+    ENGINE_DOWN("the engine does not answer"),
+    SOCKET_NOT_PERMITTED("this process may not use the engine's socket"),
+    NOT_IN_SWARM("the node is in no swarm; a force would make a new, empty one"),
+    SWARM_LOCKED("the swarm is locked"),
+    NOT_A_MANAGER("the node is a worker"),
+    MANAGER_STARTING("the manager is still starting"),
+    ELECTION_RUNNING("an election may be running; a force would destroy its outcome"),
+    NODE_BROKEN("the node is broken, and a force cannot fix it"),
+    /** Hosts that were off for months need new certificates. */
+    CERTIFICATE_EXPIRED("the certificate of this node has expired; a force or a restart cannot fix that"),
+    CLOCK_WRONG("the certificate of this node is not valid yet: the clock of this host is wrong"),
+    /** The other managers still use the old address. */
+    ADDRESS_CHANGED(
+            "this host has lost the address by which the swarm knows it; after a force the next manager that joins would cost the quorum"),
+    /** After a force with a wrong address, or one that the engine did not finish in time. */
+    ENGINE_STUCK("the engine has stopped its node and refuses everything; only a restart of the engine helps"),
+    /** Raft's files are damaged, or older than what the leader has from this node. */
+    COPY_DAMAGED("this node's copy of the swarm is damaged, or comes from an old backup"),
+    /** A manager that was restored from a backup, while the others are away. */
+    COPY_OLD("this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
+    DISK_FULL("Docker's disk is full; until there is room, this host can't heal the swarm"),
+    LIVE_RESTORE(
+            "Docker has live-restore switched on; it could not start its node again after a force, a restart or a leave"),
+    STALE_EVIDENCE("the data is too old"),
+    AUTOLOCK("the swarm is autolocked; a force would fail and take the node out"),
+    PEER_CHANNEL_MISSING("there is no channel between the agents"),
+    PEERS_TOO_FEW("policy quorum needs at least two agents; add one with holdfast join"),
+    /** {@link HealMode#QUORUM}: two agents compute a majority from different numbers, or one is a copy of the other. */
+    PEERS_DIFFER("the agents disagree about the list of agents"),
+    NO_MAJORITY("no majority of the agents has promised not to force"),
+    BYSTANDERS("most agents promised, but too few of them belong to this cluster: its other managers may be a quorum"),
+    MAJORITY_EXPIRED("the promises of the majority are too old to act on"),
+    PEER_SEES_LEADER("another agent sees a leader"),
+    PEER_NOT_SURE("another agent is not sure that there is no leader"),
+    STALE_COPY("another agent knows of a newer state than the one here"),
+    PROMISE_OUTSTANDING("another agent holds a promise and may be forcing or have forced"),
+    /** An agent has promised in a later epoch; the next attempt uses a higher epoch. */
+    EPOCH_PASSED("a promise was given in a later epoch"),
+    PROMISES_UNREADABLE("the promises cannot be read, so this agent neither promises nor forces"),
+    OTHER_MASTER("another MASTER has no leader either and takes precedence; only one may heal"),
+    AGENT_NOT_ASKED("another manager answers and its agent does not report on it, so it may be healing too"),
+    MANAGERS_UNKNOWN("no other manager is known, so the quorum is unknown"),
+    /** A manager is known, but not where to reach it, or it was not asked. */
+    MANAGER_NOT_PROBED("not every known manager could be asked"),
+    MANAGER_HIDDEN(
+            "a firewall or a route may be hiding managers that have a leader: their host answers, another MASTER is heard but does not answer, or ip route get shows another interface than the Swarm's"),
+    /** The fault is on this node. */
+    QUORUM_WITHOUT_US("enough other managers accept connections to be a quorum without this node"),
+    QUORUM_STILL_POSSIBLE("enough managers answer to elect a leader without force"),
+    /** No witness is configured, and there is no default gateway. */
+    NO_WITNESS("there is no witness to ask"),
+    WITNESS_IS_SELF("a witness is this host itself"),
+    WITNESS_ELSEWHERE("a witness is not on the network of the swarm, so it proves nothing about it"),
+    WITNESS_SILENT("a witness does not answer; this host may be cut off"),
+    /** The address is neither configured nor known to the Swarm, or is not an IP address. */
+    ADVERTISE_ADDRESS_UNKNOWN("no address is known to advertise"),
+    ADVERTISE_ADDRESS_IS_VIP("the advertise address is a virtual address, which moves"),
+    ADVERTISE_ADDRESS_NOT_LOCAL("the advertise address is not on this host"),
+    /** Loopback, unspecified or multicast. */
+    ADVERTISE_ADDRESS_UNUSABLE("the advertise address cannot be reached by other hosts"),
+    DATA_AT_RISK("after a force, a service could start without its data"),
+    DATA_UNKNOWN("this agent does not know what ran where, so after a force a service could start without its data"),
+    /** The state directory cannot be written: a force would leave no trace and could not be counted. */
+    STATE_NOT_SAVED("the state directory cannot be read or written"),
+    /** {@link HealMode#OBSERVE}, when an order overrides it. */
+    POLICY_OBSERVE("the policy is observe, which never acts"),
+    /** {@link HealMode#QUORUM}, when an order overrides it. */
+    POLICY_QUORUM("the policy is quorum, which needs the promises of most agents"),
+    /** MASTER was lost between the decision and the call. */
+    MASTERSHIP_LOST("this host is no longer MASTER, or its configuration or policy has just changed"),
+
+    // The services: why something is done for them, or is not.
+
+    /** Changes take a while to reach all engines. */
+    SETTLING("a service runs but is unreachable; it may still recover"),
+    OVERLAY_SPLIT("after a force, this engine and the managers that returned have not found each other's gossip"),
+    STALE_LOAD_BALANCER("after a force, this engine's load balancers reach no task on another node until it restarts"),
+    GOSSIP_DEAD("the engine was too slow to leave the gossip, and finds no name and no other node until it restarts"),
+    STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
+    STOPPED_BY_RESTART("the agent restarted the engine, and the engine did not start a container again"),
+    CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
+    STALE_VXLAN("the engine left a VXLAN link behind, so no task here can join that overlay network"),
+
+    RESTART_UNSAFE("a service is not reached, but restarting the engine could do harm; check it"),
+    /** A firewall explains the fault, or the one restart was tried. */
+    NO_CURE(
+            "a service runs and is not reached, and the agent has no safe cure; check firewalls between the hosts (TCP and UDP 7946, UDP 4789), then try to restart Docker on one host"),
+
+    // The managers: why something is done, waited for, or not needed.
+
+    AS_IT_SHOULD_BE("as it should be"),
+    NEVER_A_MANAGER("this node was no manager"),
+    ON_PURPOSE("somebody demoted this node or took it out of the swarm on purpose"),
+    /** The engine does not answer, or the node is still starting. */
+    ENGINE_NOT_READY("the engine is not ready yet"),
+    LEADER_REACHES_IT("the leader reaches this manager, so nothing is to be repaired"),
+    GRACE("a manager that dropped out gets time to rejoin by itself"),
+    LIMBO("the leader lists this node as a manager, but raft does not have it"),
+    EVICTED("the cluster was forced elsewhere, and its list lacks this node, which nobody demoted"),
+    /** Its raft does not start. */
+    ERROR("the node reports an error, and the leader does not reach it"),
+    STALE_FORK("the cluster was forced elsewhere, and this copy of it is the older one"),
+    SECOND_FORK("two hosts have healed in turn, and this copy yields to the other one if they do not differ"),
+    REJOINING("the node leaves the swarm in order to join it again"),
+    MANAGER_GONE("a manager is gone, but not yet for dead-after"),
+    MANAGER_DEAD("a manager has been gone for dead-after"),
+    TOO_FEW_MANAGERS("there are fewer managers than wanted"),
+    CHANGE_UNDER_WAY("another change is under way"),
+    STABILISING("the last change must have been in effect for half a minute"),
+    OLD_ENTRY("a node that rejoined left an old entry behind"),
+    LABELS_WOULD_BE_LOST("the old entry of a node stays, because it has labels that the new one lacks"),
+    /** The node got a certificate, but did not complete the join. */
+    NEVER_CAME("a node started to join but never finished"),
+
+    // The managers: why something is wrong and nothing is done about it.
+
+    REJOIN_OFF("swarm.heal.rejoin is off"),
+    NO_SURVIVOR("no other agent sees a leader of this cluster"),
+    ZOMBIE("the engine has no node id, and no other agent sees a leader to join again"),
+    FORKS_OF_EQUAL_AGE("two leaders of this cluster, and neither copy is the newer one"),
+    FORK_IS_A_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force discards it"),
+    WOULD_BE_LOST(
+            "this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
+    INVENTORY_UNKNOWN("it is not known what would be lost"),
+    TOO_MANY_REPAIRS("this node was repaired three times within an hour; check it"),
+    NO_TOKEN("the other agent gives no token"),
+    /** The token, or the managers that it leads to, are of another CA. */
+    ANOTHER_SWARM(
+            "the managers to join show no certificate from the CA that this node knows; if it was rotated meanwhile, leave and join by hand"),
+    /** Two copies of one cluster have the same tokens, unless somebody changed them. */
+    ANOTHER_TOKEN("the join token differs from this copy's; if you changed it, leave and join by hand"),
+    /** The agent has not yet saved the CA from a leader. */
+    AUTHORITY_UNKNOWN("the CA of this node's swarm is unknown, so the swarm can't be verified; leave and join by hand"),
+    MANAGERS_OUT_OF_REACH("no manager of the swarm to join can be reached from here"),
+    CALL_FAILED("the call to the engine failed"),
+    NO_LEADER("without a leader nothing can be changed"),
+    WOULD_LOSE_QUORUM("the remaining managers would have no quorum"),
+    NOT_ENOUGH_NODES("there are not enough healthy nodes for so many managers"),
+    CHANGE_STUCK("a change of the managers does not take effect"),
+
+    // Tasks that must not run twice.
+
+    ONCE_CUT_OFF("it is frozen: this host has lost contact with the leader, which may start it elsewhere"),
+    ONCE_WITNESS_LOST(
+            "it is frozen: a manager was out of reach together with the witness, so it may have forced and started the task too."
+                    + " `docker node ls` lists it as unreachable. If you are sure that its Docker is off, demote it"),
+    ONCE_NOBODY_TO_ASK("no agent on a manager answers, so this worker cannot ask the leader"),
+    /** The agent cannot access the task's cgroup, as is usual inside a container. */
+    ONCE_NOT_PERMITTED("this process may not freeze it, or can't run bash and setsid");
+
+    /** What the metric {@code holdfast_swarm_heal_refusals_total{reason}} counts. */
+    public static final Set<Reason> HEAL_REFUSALS =
+            Collections.unmodifiableSet(EnumSet.range(ENGINE_DOWN, MASTERSHIP_LOST));
+
+    private final String text;
+
+    Reason(String text) {
+        this.text = text;
+    }
+
+    /** {@return the reason as text} */
+    public String text() {
+        return text;
+    }
+}

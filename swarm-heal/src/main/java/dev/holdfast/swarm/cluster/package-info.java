@@ -1,5 +1,0 @@
-/** What a Swarm consists of: nodes, managers, services and tasks, as values. */
-@NullMarked
-package dev.holdfast.swarm.cluster;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The messages between agents about the Swarm, and the interface that sends them. Transport and authentication are
- * elsewhere.
- */
-@NullMarked
-package dev.holdfast.swarm.peer;
-
-import org.jspecify.annotations.NullMarked;
