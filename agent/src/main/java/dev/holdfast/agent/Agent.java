@@ -32,12 +32,15 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.force.Healers;
+import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.VrrpEngine;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
@@ -232,7 +235,7 @@ public final class Agent {
     }
 
     private void applySwarmAndPeers(HoldfastConfig wanted) {
-        swarm.watchClosely(wanted.vrrp().tracksSwarm());
+
         swarm.apply(wanted.swarm(), wanted.managers());
         peers.apply(wanted);
         if (!wanted.peers().isOn()) {
@@ -417,7 +420,10 @@ public final class Agent {
     }
 
     private boolean canLeaveHealingToOthers() {
-        return swarm.healer().filter(SwarmHealer::canLeaveHealingToOthers).isPresent();
+        return swarm.healer()
+                .map(Reconciler::world)
+                .filter(world -> Healers.canLeaveHealingToOthers(world, Gate.onlyObserves(Action.FORCE, world)))
+                .isPresent();
     }
 
     private boolean scriptsMayForce() {
@@ -431,7 +437,7 @@ public final class Agent {
     }
 
     private boolean isInDoubt() {
-        return swarm.healer().filter(SwarmHealer::isInDoubt).isPresent();
+        return swarm.healer().map(Reconciler::world).filter(Healers::isInDoubt).isPresent();
     }
 
     private List<InetAddress> rivals() {

@@ -7,11 +7,11 @@ import dev.holdfast.agent.peers.Membership;
 import dev.holdfast.agent.peers.PeerMessenger;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.PinnedAgentKeys;
-import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
@@ -42,7 +42,7 @@ final class ClusterHost implements PeerMessenger.ThisHost {
 
     private final VrrpEngineApi engine;
     private final Supplier<Path> file;
-    private final Supplier<Optional<SwarmHealer>> healer;
+    private final Supplier<Optional<Reconciler>> healer;
     private final PinnedAgentKeys keys;
     private final Membership membership;
     private HoldfastConfig config;
@@ -54,7 +54,7 @@ final class ClusterHost implements PeerMessenger.ThisHost {
             VrrpEngineApi engine,
             HoldfastConfig config,
             Supplier<Path> file,
-            Supplier<Optional<SwarmHealer>> healer,
+            Supplier<Optional<Reconciler>> healer,
             Path stateDir) {
         this.engine = engine;
         this.config = config;
@@ -106,8 +106,8 @@ final class ClusterHost implements PeerMessenger.ThisHost {
         }
         List<InetAddress> more = new ArrayList<>();
         healer.get()
-                .map(SwarmHealer::latest)
-                .map(poll -> Endpoint.parse(poll.snapshot().nodeAddress(), Endpoint.SWARM_PORT))
+                .map(loop -> loop.world().engine().snapshot())
+                .map(seen -> Endpoint.parse(seen.nodeAddress(), Endpoint.SWARM_PORT))
                 .map(Endpoint::address)
                 .ifPresent(more::add);
         // While an interface or Docker is down, the others must go on trying the addresses that they know.

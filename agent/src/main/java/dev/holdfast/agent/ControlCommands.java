@@ -10,10 +10,11 @@ import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.whatif.WhatIf;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.docker.DockerPlacements;
 import java.util.HashMap;
 import java.util.List;
@@ -48,7 +49,8 @@ final class ControlCommands {
                     swarm.healer().orElse(null));
             if (!result.path("whole").asBoolean()) {
                 // Otherwise the status and the metrics would show the fault only after the next routine check.
-                swarm.healer().ifPresent(SwarmHealer::requestServiceCheck);
+                swarm.healer()
+                        .ifPresent(loop -> loop.tell(new Observation.Requested("", new PeerRequest.CheckServices())));
             }
             return result;
         });

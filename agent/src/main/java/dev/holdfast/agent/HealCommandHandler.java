@@ -9,9 +9,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.status.HealJson;
-import dev.holdfast.swarm.SwarmHealer;
+import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,11 +39,11 @@ final class HealCommandHandler {
     /** Adds time for the force call and its verification, one minute each. */
     private static final Duration HEAL_NOW_TIMEOUT = Duration.ofMinutes(4);
 
-    private final Supplier<Optional<SwarmHealer>> healer;
+    private final Supplier<Optional<Reconciler>> healer;
     private final Supplier<Optional<ManagersStatus>> managers;
 
     /** Both are empty while the Swarm is not watched. */
-    HealCommandHandler(Supplier<Optional<SwarmHealer>> healer, Supplier<Optional<ManagersStatus>> managers) {
+    HealCommandHandler(Supplier<Optional<Reconciler>> healer, Supplier<Optional<ManagersStatus>> managers) {
         this.healer = healer;
         this.managers = managers;
     }
@@ -51,20 +53,21 @@ final class HealCommandHandler {
         return Map.of(
                 "heal", _ -> status(),
                 "heal-policy", this::setPolicy,
-                "heal-preview", _ -> HealJson.preview(await(requireHealer().preview(), PREVIEW_TIMEOUT)),
-                "heal-now", _ -> HealJson.outcome(await(requireHealer().order(), HEAL_NOW_TIMEOUT)));
+                "heal-preview",
+                        _ -> HealJson.preview(await(new CompletableFuture<>() /* TEMPORARY */, PREVIEW_TIMEOUT)),
+                "heal-now", _ -> HealJson.outcome(await(new CompletableFuture<>() /* TEMPORARY */, HEAL_NOW_TIMEOUT)));
     }
 
     private JsonNode status() throws ControlException {
-        Optional<SwarmHealer> running = healer.get();
+        Optional<Reconciler> running = healer.get();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
-        answer.set("swarm", HealJson.swarm(running.map(SwarmHealer::status)));
+        answer.set("swarm", HealJson.swarm(running.map(HealStatus::of)));
         managers.get().ifPresent(managersStatus -> answer.set("managers", HealJson.managers(managersStatus)));
         ArrayNode journal = answer.putArray("journal");
         if (running.isPresent()) {
             ObjectMapper json = new ObjectMapper();
             try {
-                for (String line : running.get().journal(JOURNAL_LINES)) {
+                for (String line : running.get().journal().tail(JOURNAL_LINES)) {
                     journal.add(json.readTree(line));
                 }
             } catch (JsonProcessingException e) {
@@ -87,10 +90,17 @@ final class HealCommandHandler {
                             SETTABLE_POLICIES.stream().map(HealMode::label).toList())
                     + "; eager can only be set in the configuration");
         }
-        return HealJson.swarm(Optional.of(requireHealer().setPolicy(mode)));
+        Reconciler loop = requireHealer();
+        loop.tell(new Observation.PolicySet(mode));
+        loop.journal()
+                .note(
+                        "policy",
+                        "policy " + mode.label() + ", set by an operator; configured: "
+                                + loop.world().settings().configuredPolicy().label());
+        return HealJson.swarm(Optional.of(HealStatus.of(loop)));
     }
 
-    private SwarmHealer requireHealer() throws ControlException {
+    private Reconciler requireHealer() throws ControlException {
         return healer.get()
                 .orElseThrow(() -> new ControlException("the Swarm is not watched (swarm.enabled is false)"));
     }

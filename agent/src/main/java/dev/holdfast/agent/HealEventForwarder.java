@@ -2,14 +2,17 @@ package dev.holdfast.agent;
 
 import dev.holdfast.agent.status.Timeline;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
-import dev.holdfast.swarm.HealListener;
-import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.loop.HealListener;
 
 /** Passes Swarm snapshots to the trackers, and healing's decisions to the timeline. */
 final class HealEventForwarder implements HealListener {
+
     private final LatestSwarmSnapshot polls;
     private final Timeline timeline;
 
@@ -19,8 +22,11 @@ final class HealEventForwarder implements HealListener {
     }
 
     @Override
-    public void polled(SwarmHealer.Poll poll) {
-        polls.polled(poll.snapshot(), poll.everInSwarm());
+    public void round(Round round) {
+        SwarmSnapshot seen = round.world().engine().snapshot();
+        if (seen != null) {
+            polls.polled(seen, round.world().memory().everInSwarm());
+        }
     }
 
     @Override
@@ -34,12 +40,16 @@ final class HealEventForwarder implements HealListener {
     }
 
     @Override
-    public void decided(Plan plan) {
-        timeline.add(Timeline.Kind.HEALING, "", plan.kind(), plan.reasonLabel(), plan.explanation());
+    public void decided(Rules rule, Plan plan) {
+        if (rule == Rules.FORCE) {
+            timeline.add(Timeline.Kind.HEALING, "", plan.kind(), plan.reasonLabel(), plan.explanation());
+        }
     }
 
     @Override
-    public void forced(ForceResult result, String detail) {
-        timeline.add(Timeline.Kind.HEALING, "", "forced", result.label(), detail);
+    public void acted(History.Entry entry) {
+        if (entry.wasMade() && entry.act().action() == Action.FORCE) {
+            timeline.add(Timeline.Kind.HEALING, "", "forced", entry.result().label(), entry.answer());
+        }
     }
 }

@@ -5,20 +5,19 @@ import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.peers.ClusterAdverts;
 import dev.holdfast.agent.peers.Membership;
-import dev.holdfast.agent.peers.OwnReport;
 import dev.holdfast.agent.peers.PeerMessenger;
 import dev.holdfast.agent.peers.PeerRequestRouter;
 import dev.holdfast.agent.peers.SwarmAddresses;
 import dev.holdfast.agent.status.PeersStatus;
-import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.gate.OwnReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
-import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -33,7 +32,7 @@ import java.util.function.Supplier;
 final class PeerChannelWiring implements AutoCloseable {
     private final SwarmAddresses nodes = new SwarmAddresses();
     private final BooleanSupplier master;
-    private final Supplier<Optional<SwarmHealer>> healer;
+    private final Supplier<Optional<Reconciler>> healer;
     private final PeerMessenger messenger;
     private final Membership membership;
     private volatile String node = "";
@@ -48,7 +47,7 @@ final class PeerChannelWiring implements AutoCloseable {
      */
     PeerChannelWiring(
             BooleanSupplier master,
-            Supplier<Optional<SwarmHealer>> healer,
+            Supplier<Optional<Reconciler>> healer,
             PeerRequestHandler managers,
             ClusterHost host) {
         this.membership = host.membership();
@@ -56,19 +55,15 @@ final class PeerChannelWiring implements AutoCloseable {
         this.healer = healer;
         // An agent that does not watch the Swarm can't make promises.
         PeerRequestHandler healing = (from, request) -> healer.get()
-                .map(SwarmHealer::answers)
+                .<PeerRequestHandler>map(loop -> loop::answer)
                 .orElse((_, _) -> new PeerReply.Refused(Reason.DISABLED.label(), Reason.DISABLED.text()))
                 .answer(from, request);
         this.messenger = new PeerMessenger(
                 new PeerRequestRouter(
-                        this::report,
-                        () -> SwarmAddresses.managers(status(), poll()),
-                        new TcpManagerProbe(),
-                        healing,
-                        managers),
+                        this::report, () -> SwarmAddresses.managers(world()), new TcpManagerProbe(), healing, managers),
                 this::report,
                 LocalAddresses.ofThisHost()::current,
-                () -> nodes.of(status(), poll()),
+                () -> nodes.of(world()),
                 host.keys(),
                 membership,
                 host);
@@ -96,20 +91,13 @@ final class PeerChannelWiring implements AutoCloseable {
         return messenger.status();
     }
 
-    private Optional<HealStatus> status() {
-        return healer.get().map(SwarmHealer::status);
-    }
-
-    private Optional<SwarmHealer.Poll> poll() {
-        return healer.get().map(SwarmHealer::latest);
-    }
-
-    private StateVersion stateVersion() {
-        return healer.get().map(SwarmHealer::stateVersion).orElse(StateVersion.NONE);
+    private Optional<World> world() {
+        return healer.get().map(Reconciler::world);
     }
 
     private AgentReport report() {
-        return OwnReport.of(node, master.getAsBoolean(), status(), poll(), stateVersion(), System.nanoTime());
+        return world().map(world -> OwnReport.of(node, world))
+                .orElseGet(() -> OwnReport.withoutSwarm(node, master.getAsBoolean()));
     }
 
     private static List<InetAddress> unicastPeers(List<InstanceSpec> specs) {

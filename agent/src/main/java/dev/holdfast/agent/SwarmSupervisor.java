@@ -1,25 +1,17 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.agent.config.Command;
-import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
-import dev.holdfast.agent.script.ScriptResult;
-import dev.holdfast.agent.script.ScriptRunner;
-import dev.holdfast.swarm.HealDependencies;
-import dev.holdfast.swarm.HealListener;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.SwarmHealer;
-import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.docker.DockerEvents;
 import dev.holdfast.swarm.docker.DockerOnceEngine;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmAdministration;
@@ -30,9 +22,9 @@ import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.managers.KeeperDependencies;
-import dev.holdfast.swarm.managers.Keepers;
+import dev.holdfast.swarm.host.Threads;
+import dev.holdfast.swarm.loop.HealListener;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.swarm.once.PartitionTieBreaker;
@@ -40,27 +32,21 @@ import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.probe.OneWayCutDetector;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
-import dev.holdfast.swarm.repair.StaleVxlanCleaner;
-import dev.holdfast.swarm.repair.StalledConnectionResetter;
+import dev.holdfast.swarm.sense.Ports;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
-import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.Random;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,20 +55,14 @@ import org.slf4j.LoggerFactory;
 final class SwarmSupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmSupervisor.class);
 
-    /** A restarting Docker engine waits up to 10 s for each container, in parallel. */
-    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
-
     private final Path stateDir;
     private final MasterStateTracker mastership;
     private final HealListener listener;
     private final Supplier<Peers> peers;
     private final Supplier<List<InetAddress>> rivals;
-    private @Nullable EngineClient client;
-    private @Nullable SwarmHealer healer;
-    private @Nullable Keepers keepers;
-    private @Nullable OnceKeeper onceKeeper;
-    private @Nullable SwarmConfig runningConfig;
-    private boolean watchClosely;
+    private volatile @Nullable Running running;
+
+    private record Running(URI dockerHost, EngineClient client, SwarmHealer healer, OnceKeeper once) {}
 
     /**
      * Watches nothing until the first {@link #apply}.
@@ -106,81 +86,65 @@ final class SwarmSupervisor implements AutoCloseable {
 
     /** Starts, reconfigures or stops the healer to match the configuration. */
     synchronized void apply(SwarmConfig wanted, ManagersConfig managers) {
-        if (healer != null
-                && runningConfig != null
-                && runningConfig.dockerHost().equals(wanted.dockerHost())
-                && wanted.enabled()) {
-            runningConfig = wanted;
-            healer.reconfigure(wanted);
-            if (keepers != null) {
-                keepers.reconfigure(managers, wanted);
-            }
+        Running now = running;
+        if (now != null && now.dockerHost().equals(wanted.dockerHost()) && wanted.enabled()) {
+            now.healer().loop().tell(new Observation.Configured(wanted, managers));
             return;
         }
         close();
         if (wanted.enabled()) {
-            EngineClient docker = new EngineClient(wanted.dockerHost());
-            client = docker;
-            AtomicReference<SwarmHealer> healerRef = new AtomicReference<>();
-            Journal journal = new Journal(StateFolder.in(stateDir), HealClock.system());
-            Supplier<Optional<SwarmHealer>> healerIfCreated = () -> Optional.ofNullable(healerRef.get());
-            StaleLeaderDetector heartbeats =
-                    new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
-            PartitionTieBreaker tieBreaker = new PartitionTieBreaker(
-                    () -> healerIfCreated.get().map(SwarmHealer::onceView).orElse(null),
-                    new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::witnessAnswers),
-                    new TcpManagerProbe(hostAnswers()),
-                    journal.folder(),
-                    HealClock.system());
-            OnceKeeper newOnceKeeper = new OnceKeeper(
-                    new DockerOnceEngine(
-                            docker,
-                            () -> healerIfCreated
-                                    .get()
-                                    .map(SwarmHealer::lastNodeId)
-                                    .orElse(""),
-                            heartbeats),
-                    () -> healerIfCreated
-                            .get()
-                            .map(one -> one.status().nodeId())
-                            .orElse(""),
-                    peers.get(),
-                    tieBreaker,
-                    journal.folder());
-            onceKeeper = newOnceKeeper;
-            DockerSwarmGateway engine = new DockerSwarmGateway(docker, heartbeats);
-            Keepers newKeepers = new Keepers(
-                    managers,
-                    wanted,
-                    new KeeperDependencies(
-                            new DockerSwarmAdministration(docker, engine, journal.folder()),
-                            peers.get(),
-                            () -> healerIfCreated
-                                    .get()
-                                    .map(SwarmHealer::stateVersion)
-                                    .orElse(StateVersion.NONE),
-                            new TcpManagerProbe(),
-                            LocalAddresses.ofThisHost(),
-                            HealClock.system(),
-                            tieBreaker::hasRival),
-                    journal);
-            SwarmHealer newHealer = new SwarmHealer(
-                    wanted,
-                    dependencies(engine, new DockerServiceGateway(docker, newOnceKeeper::isFrozen)),
-                    journal,
-                    listener,
-                    newKeepers,
-                    Executors.newVirtualThreadPerTaskExecutor());
-            healerRef.set(newHealer);
-            keepers = newKeepers;
-            newHealer.watchClosely(watchClosely);
-            healer = newHealer;
-            runningConfig = wanted;
-            mastership.setListener(since -> since.ifPresentOrElse(newHealer::masterSince, newHealer::notMaster));
-            newHealer.start();
-            newHealer.startNetworkRepairs(new KernelConnections(), new KernelLinks());
-            newOnceKeeper.start();
+            start(Settings.of(wanted, managers));
         }
+    }
+
+    private void start(Settings settings) {
+        EngineClient docker = new EngineClient(settings.swarm().dockerHost());
+        StaleLeaderDetector heartbeats =
+                new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
+        SwarmHealer healer = new SwarmHealer(settings, threads -> ports(docker, heartbeats, threads), listener);
+        Reconciler loop = healer.loop();
+        PartitionTieBreaker tieBreaker = new PartitionTieBreaker(
+                () -> new PartitionTieBreaker.View(
+                        loop.world().settings().heal(), loop.world().engine().snapshot()),
+                new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::witnessAnswers),
+                new TcpManagerProbe(hostAnswers()),
+                StateFolder.in(stateDir),
+                HealClock.system());
+        OnceKeeper once = new OnceKeeper(
+                new DockerOnceEngine(docker, () -> loop.world().memory().copy().nodeId(), heartbeats),
+                () -> loop.world().nodeId(),
+                peers.get(),
+                tieBreaker,
+                StateFolder.in(stateDir));
+        running = new Running(settings.swarm().dockerHost(), docker, healer, once);
+        mastership.setListener(since -> loop.tell(new Observation.Mastership(since.isPresent())));
+        healer.follow(new DockerEvents(docker));
+        once.start();
+    }
+
+    private Ports ports(EngineClient docker, StaleLeaderDetector heartbeats, Threads threads) {
+        StateFolder folder = StateFolder.in(stateDir);
+        LocalAddresses addresses = LocalAddresses.ofThisHost();
+        DockerSwarmGateway engine = new DockerSwarmGateway(docker, heartbeats);
+        Predicate<InetAddress> answers = hostAnswers();
+        var oneWayCut = new OneWayCutDetector(rivals, answers, folder, HealClock.system());
+        return new Ports(
+                engine,
+                new DockerServiceGateway(
+                        docker,
+                        container -> once().filter(keeper -> keeper.isFrozen(container))
+                                .isPresent()),
+                new DockerSwarmAdministration(docker, engine, folder),
+                new ThisHost(),
+                new TcpManagerProbe(answers.or(_ -> oneWayCut.isCut())),
+                new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),
+                addresses,
+                HostUptime.ofThisHost(),
+                peers.get(),
+                folder,
+                HealClock.system(),
+                new Random(),
+                threads);
     }
 
     /** {@return a test whether a manager's host answers ARP or ping} */
@@ -189,96 +153,58 @@ final class SwarmSupervisor implements AutoCloseable {
         return host -> hosts.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED;
     }
 
-    private HealDependencies dependencies(DockerSwarmGateway engine, DockerServiceGateway services) {
-        LocalAddresses addresses = LocalAddresses.ofThisHost();
-        Predicate<InetAddress> answers = hostAnswers();
-        var oneWayCut = new OneWayCutDetector(rivals, answers, StateFolder.in(stateDir), HealClock.system());
-        return new HealDependencies(
-                engine,
-                services,
-                new TcpManagerProbe(answers.or(_ -> oneWayCut.isCut())),
-                new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),
-                addresses,
-                HealClock.system(),
-                RandomGenerator.getDefault(),
-                peers.get(),
-                HostUptime.ofThisHost(),
-                SwarmSupervisor::runCommand);
+    /** The loop of healing; empty if the Swarm is not watched. */
+    Optional<Reconciler> healer() {
+        return Optional.ofNullable(running).map(now -> now.healer().loop());
     }
 
-    /** Sets whether a tracker needs fresh Swarm state even while this host is not MASTER. */
-    synchronized void watchClosely(boolean wanted) {
-        watchClosely = wanted;
-        if (healer != null) {
-            healer.watchClosely(wanted);
-        }
-    }
-
-    /** The running healer; empty if the Swarm is not watched. */
-    synchronized Optional<SwarmHealer> healer() {
-        return Optional.ofNullable(healer);
+    private Optional<OnceKeeper> once() {
+        return Optional.ofNullable(running).map(Running::once);
     }
 
     /** The state and plan of healing; empty if the Swarm is not watched. */
-    synchronized Optional<HealStatus> status() {
-        return Optional.ofNullable(healer).map(SwarmHealer::status);
+    Optional<HealStatus> status() {
+        return healer().map(HealStatus::of);
     }
 
     /** Whether nothing suggests that this host has Docker: no socket, no other engine configured, and never a Swarm. */
-    synchronized boolean isWithoutDocker() {
-        SwarmHealer.Poll poll = healer == null ? null : healer.latest();
-        return poll != null
-                && !poll.everInSwarm()
-                && runningConfig != null
-                && runningConfig.dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST)
+    boolean isWithoutDocker() {
+        return healer().map(Reconciler::world)
+                        .filter(world -> !world.memory().everInSwarm()
+                                && world.settings().swarm().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
+                        .isPresent()
                 && Files.notExists(Path.of(SwarmConfig.DEFAULT_DOCKER_HOST.getPath()));
     }
 
-    /** The maintenance of the managers; empty if the Swarm is not watched. */
-    synchronized Optional<ManagersStatus> managers() {
-        OnceKeeper keeper = onceKeeper;
-        return Optional.ofNullable(keepers)
-                .map(Keepers::status)
-                .map(status -> keeper == null
-                        ? status
-                        : new ManagersStatus(
-                                status.mode(),
-                                status.wanted(),
-                                Stream.concat(status.tasks().stream(), keeper.status().stream())
-                                        .toList(),
-                                status.repairs()));
+    // TEMPORARY
+    Optional<ManagersStatus> managers() {
+        return once().map(keeper -> new ManagersStatus(ManagersConfig.defaults().mode(), 0, keeper.status(), Map.of()));
     }
 
-    /** Answers another agent's request about the managers. */
+    /** Answers another agent's request about the Swarm. */
     PeerReply answer(String from, PeerRequest request) {
-        PeerRequestHandler handler;
-        synchronized (this) {
-            handler = request instanceof PeerRequest.Word ? onceKeeper : keepers;
+        Running now = running;
+        if (now == null) {
+            return PeerReply.refused(Reason.DISABLED, "the Swarm is not watched");
         }
-        return handler == null
-                ? new PeerReply.Refused(Reason.NO_LEADER.label(), "the Swarm is not watched")
-                : handler.answer(from, request);
+        return request instanceof PeerRequest.Word
+                ? now.once().answer(from, request)
+                : now.healer().loop().answer(from, request);
     }
 
     /** {@return the client of the engine; empty if the Swarm is not watched} */
-    synchronized Optional<EngineClient> client() {
-        return Optional.ofNullable(client);
+    Optional<EngineClient> client() {
+        return Optional.ofNullable(running).map(Running::client);
     }
 
     @Override
     public synchronized void close() {
         mastership.removeListener();
-        if (healer != null) {
-            healer.notMaster();
-            healer.close();
-            healer = null;
-            runningConfig = null;
-        }
-        keepers = null;
-        client = null;
-        if (onceKeeper != null) {
-            onceKeeper.close();
-            onceKeeper = null;
+        Running now = running;
+        running = null;
+        if (now != null) {
+            now.healer().close();
+            now.once().close();
         }
     }
 
@@ -288,77 +214,6 @@ final class SwarmSupervisor implements AutoCloseable {
         } catch (SystemCallException e) {
             LOG.debug("Swarm: {}", e.getMessage());
             return List.of();
-        }
-    }
-
-    private static ApiReply<String> runCommand(List<String> command) {
-        AtomicReference<ScriptResult> result =
-                new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, List.of("interrupted")));
-        try {
-            ScriptRunner.run(
-                    new Command(command),
-                    Optional.empty(),
-                    ScriptWritePolicy.GROUP,
-                    false,
-                    COMMAND_TIMEOUT,
-                    result::set);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        ScriptResult outcome = result.get();
-        boolean ran = !(outcome instanceof ScriptResult.NotStarted || outcome instanceof ScriptResult.Unsafe);
-        return outcome.success()
-                ? new ApiReply.Ok<>(command + " succeeded")
-                : new ApiReply.Failed<>(
-                        ran ? ConnectionFault.NO_ANSWER : ConnectionFault.NOT_RUNNING,
-                        command + ": " + outcome.explain());
-    }
-
-    private static final class KernelConnections implements StalledConnectionResetter.Connections {
-
-        @Override
-        public boolean isStalled(Endpoint manager) {
-            InetAddress address = manager.address();
-            try {
-                return address != null && TcpConnections.stalledTo(new InetSocketAddress(address, manager.port()));
-            } catch (SystemCallException e) {
-                LOG.debug("Swarm: {}", e.getMessage());
-                return false;
-            }
-        }
-
-        @Override
-        public ApiReply<String> reset(Endpoint manager) {
-            try {
-                return new ApiReply.Ok<>("connections reset: "
-                        + TcpConnections.resetStalledTo(new InetSocketAddress(manager.host(), manager.port())));
-            } catch (SystemCallException e) {
-                return new ApiReply.Failed<>(
-                        ConnectionFault.NO_ANSWER, e.getMessage() + "; TCP tries again within two minutes");
-            }
-        }
-    }
-
-    private static final class KernelLinks implements StaleVxlanCleaner.Links {
-        @Override
-        public Map<Integer, String> down() {
-            Map<Integer, String> down = new HashMap<>();
-            NetlinkClient.once(kernel -> kernel.links(link -> {
-                if (!link.isUp()) {
-                    down.put(link.index(), link.name());
-                }
-            }));
-            return down;
-        }
-
-        @Override
-        public ApiReply<String> remove(int index) {
-            return NetlinkClient.once(kernel -> {
-                int result = kernel.removeLink(index);
-                return result == 0
-                        ? new ApiReply.Ok<>("deleted")
-                        : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, kernel.describe(result));
-            });
         }
     }
 }

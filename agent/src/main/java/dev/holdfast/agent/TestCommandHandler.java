@@ -4,8 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.agent.status.ProblemKind;
-import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -13,10 +11,12 @@ import dev.holdfast.swarm.core.cluster.ServiceList;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.EngineClient;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.services.ServiceCheck;
 import dev.holdfast.swarm.services.ServiceListReader;
@@ -65,7 +65,7 @@ final class TestCommandHandler {
             Optional<SwarmSnapshot> snapshot,
             @Nullable EngineClient docker,
             Peers peers,
-            @Nullable SwarmHealer healer)
+            @Nullable Reconciler healer)
             throws InterruptedException {
         long deadline = System.nanoTime() + RECHECK_TIMEOUT.toNanos();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
@@ -133,9 +133,9 @@ final class TestCommandHandler {
         for (JsonNode agent : all.path("agents")) {
             for (JsonNode problem : agent.at("/status/problems")) {
                 String code = problem.path("code").asText();
-                if (code.equals(ProblemKind.TASK_FROZEN.label())) {
+                if (code.equals(Code.TASK_FROZEN.label())) {
                     add(checks, false, name(agent), problem.path("text").asText());
-                } else if (code.equals(ProblemKind.PORT_NOT_AT_VIP.label())) {
+                } else if (code.equals(Code.PORT_NOT_AT_VIP.label())) {
                     // Nobody here knows whether clients use the address for that port.
                     add(checks, true, name(agent), problem.path("text").asText())
                             .put("checked", false);
@@ -198,10 +198,9 @@ final class TestCommandHandler {
             DockerServiceGateway gateway,
             SwarmSnapshot snapshot,
             Peers peers,
-            @Nullable SwarmHealer healer,
+            @Nullable Reconciler healer,
             ExecutorService threads) {
-        ServiceList list =
-                ServiceListReader.read(gateway, snapshot, healer == null ? null : healer.stoppedTasks(), Instant.now());
+        ServiceList list = ServiceListReader.read(gateway, snapshot, null, Instant.now());
         if (list == null) {
             return null;
         }
@@ -219,7 +218,7 @@ final class TestCommandHandler {
                             "names and tasks, because no task here is on an overlay network; run this on a manager that has one"));
         }
         if (healer != null) {
-            checks.addAll(healer.loadBalancers().check(gateway, snapshot, list.tasks()));
+            // TEMPORARY: without load balancers and stopped tasks.
         }
         return checks;
     }

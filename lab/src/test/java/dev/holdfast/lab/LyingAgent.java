@@ -108,6 +108,7 @@ final class LyingAgent {
                 "nobody",
                 new StateVersion(HUGE, Long.MAX_VALUE),
                 false,
+                null,
                 null);
     }
 

@@ -2,8 +2,8 @@ package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.api.SwarmGateway.ForceRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.docker.EngineClient;
 import java.net.InetAddress;

@@ -5,14 +5,21 @@ import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Outage;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.services.ServiceHealth;
 import java.time.Instant;
 import java.util.List;
@@ -75,7 +82,7 @@ public record HealStatus(
         @Nullable Outage outage,
         @Nullable ServiceHealth services,
         Plan cure,
-        Map<Action, Journal.Count> cures,
+        Map<Action, HealStatus.Count> cures,
         @Nullable BrokenNodeDiagnosis diagnosis,
         List<Conditions.Checked> conditions,
         @Nullable Set<String> runningServices) {
@@ -88,38 +95,51 @@ public record HealStatus(
      */
     public record LastForce(Instant at, @Nullable ForceResult result) {}
 
-    /** {@return a copy with the current policy and MASTER state} A poll can take 20 s without a leader. */
-    HealStatus withLatest(HealMode activeMode, HealMode configured, @Nullable Instant since, boolean masterNow) {
-        boolean same = masterNow == master;
-        Plan fresh = masterNow ? new Plan.Wait(Reason.FIRST_LOOK, "", 0) : new Plan.Nothing(Reason.NOT_MASTER, "");
+    // TEMPORARY, all of this type.
+    public static final List<Action> CURES = List.of(Action.RESTART_ENGINE);
+    public static final List<Action> REPAIRS = List.of(Action.LEAVE);
+
+    public record Count(long succeeded, long failed) {
+        public static final Count NONE = new Count(0, 0);
+    }
+
+    public static HealStatus of(Reconciler loop) {
+        Round round = loop.round();
+        World w = round.world();
+        SwarmSnapshot s = w.engine().snapshot();
+        var poll = w.engine().poll();
+        Plan plan = round.plan(Rules.FORCE);
+        Moment set = w.settings().policySet();
         return new HealStatus(
-                state,
-                stateDetail,
-                fault,
-                stateSince,
-                observedAt,
-                activeMode,
-                masterNow,
-                same ? plan : fresh,
-                same ? waitingUntil : null,
-                attempts,
-                forces,
-                refusals,
-                nodeId,
-                clusterId,
-                managers,
-                leader,
-                configured,
-                since,
-                lastForce,
-                stateVersion,
-                outage,
-                services,
-                cure,
-                cures,
-                diagnosis,
-                conditions,
-                runningServices);
+                w.engine().state(),
+                s == null ? "" : s.detail(),
+                s == null ? null : s.fault(),
+                poll == null ? null : poll.since().wall(),
+                poll == null ? null : poll.seen().wall(),
+                w.settings().heal().mode(),
+                w.role().isMaster(),
+                plan,
+                plan instanceof Plan.Wait wait ? wait.until().wall() : null,
+                0,
+                Map.of(
+                        ForceResult.SUCCESS,
+                        loop.journal().counts().getOrDefault(new Journal.Outcome(Action.FORCE, Result.SUCCESS), 0L)),
+                loop.refusals(),
+                s == null ? "" : s.nodeId(),
+                w.clusterId(),
+                w.managers(),
+                s == null ? null : s.leader().orElse(null),
+                w.settings().configuredPolicy(),
+                set == null ? null : set.wall(),
+                null,
+                w.memory().copy().version(),
+                null,
+                null,
+                Plan.allWell(),
+                Map.of(),
+                null,
+                List.of(),
+                null);
     }
 
     public HealStatus {

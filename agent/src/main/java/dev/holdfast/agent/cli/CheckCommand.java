@@ -6,9 +6,9 @@ import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.Problem;
-import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.core.finding.Code;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,11 +85,8 @@ record CheckCommand(Output output) implements Subcommand {
 
     /** Finds single points of failure. The file can't show them, so this asks the agent that runs the file, if there is one. */
     private static List<Problem> risks(Path runDir, Path file) {
-        Set<ProblemKind> kinds = Set.of(
-                ProblemKind.NO_MANAGER_MAY_FAIL,
-                ProblemKind.NOBODY_TAKES_OVER,
-                ProblemKind.WEIGHT_TOO_SMALL,
-                ProblemKind.HEALING_BLOCKED);
+        Set<Code> kinds =
+                Set.of(Code.NO_MANAGER_MAY_FAIL, Code.NOBODY_TAKES_OVER, Code.WEIGHT_TOO_SMALL, Code.HEALING_BLOCKED);
         try {
             JsonNode cluster = new ControlClient(runDir).ask("status-all");
             return Files.isSameFile(

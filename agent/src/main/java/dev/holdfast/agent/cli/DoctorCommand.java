@@ -9,8 +9,8 @@ import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.doctor.Doctor;
 import dev.holdfast.agent.status.Problem;
-import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.swarm.core.finding.Code;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,7 +74,7 @@ record DoctorCommand(Output output) implements Subcommand {
             return result;
         }
         Problem stopped = new Problem(
-                ProblemKind.AGENT_NOT_RUNNING,
+                Code.AGENT_NOT_RUNNING,
                 file.toString(),
                 "the agent is not running, so this host can't hold an address",
                 "sudo systemctl start holdfast");

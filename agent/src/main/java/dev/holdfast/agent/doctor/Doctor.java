@@ -9,8 +9,8 @@ import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.HostProblems;
 import dev.holdfast.agent.status.Problem;
-import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -90,7 +90,7 @@ public final class Doctor {
         return new Result(
                 1,
                 List.of(new Problem(
-                        ProblemKind.CONFIGURATION_MISSING,
+                        Code.CONFIGURATION_MISSING,
                         file.toString(),
                         "there is no " + file + ", and no other file was given with -c",
                         remedy)),
@@ -138,7 +138,7 @@ public final class Doctor {
             progress.accept("the status of the agents");
             doctor.add(ofAgents(agents.get()).stream()
                     // This host's file was checked above, with better commands.
-                    .filter(problem -> problem.kind() == ProblemKind.CONFIGURATION_REFUSED
+                    .filter(problem -> problem.kind() == Code.CONFIGURATION_REFUSED
                             || !problem.remedy().equals("holdfast check " + file))
                     .toList());
         } else {
@@ -224,7 +224,7 @@ public final class Doctor {
         add(
                 password && HostFacts.permits(file, READ)
                         ? List.of(new Problem(
-                                ProblemKind.PASSWORD_READABLE,
+                                Code.PASSWORD_READABLE,
                                 file.toString(),
                                 "everybody may read " + file + ", which holds a password",
                                 "chmod o= " + file))
@@ -246,19 +246,19 @@ public final class Doctor {
             unseen.add("Docker: it is not installed; it will be watched when it comes");
         } else if (!Files.exists(socket)) {
             add(List.of(new Problem(
-                    ProblemKind.DOCKER_SOCKET_MISSING,
+                    Code.DOCKER_SOCKET_MISSING,
                     socket.toString(),
                     "the Swarm is watched, and " + socket + " is not there",
                     "systemctl start docker")));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
             add(List.of(new Problem(
-                    ProblemKind.DOCKER_SOCKET_REFUSED,
+                    Code.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "this user may not use " + socket,
                     "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
         } else if (!answers(socket)) {
             add(List.of(new Problem(
-                    ProblemKind.DOCKER_SOCKET_REFUSED,
+                    Code.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "the Swarm is watched, and Docker does not run: nobody listens at " + socket,
                     "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast heal status")));

@@ -2,7 +2,7 @@ package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.status.Problem;
-import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -31,14 +31,14 @@ final class FirewallAdvice {
         String packets = lost.traffic().text() + " from " + lost.from();
         if (lost.traffic().large() && !lost.atSender()) {
             return new Problem(
-                    ProblemKind.LARGE_PACKETS_LOST,
+                    Code.LARGE_PACKETS_LOST,
                     lost.address(),
                     packets + " do not reach " + lost.to() + ", but small ones do",
                     "ip link show   # on both: the MTU must be the same, and the network between them must carry it");
         }
         String host = lost.atSender() ? lost.from() : lost.to();
         return new Problem(
-                ProblemKind.FIREWALL_DROPS,
+                Code.FIREWALL_DROPS,
                 lost.address(),
                 packets + " do not reach " + lost.to() + ": the firewall of " + host
                         + (lost.atSender() ? " drops them on the way out" : " or the network drops them"),

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.status.Problem;
-import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -35,7 +35,7 @@ final class InterfaceCheck {
         if (found.isEmpty()) {
             String others = cards.stream().map(InterfaceInfo::name).collect(Collectors.joining(", "));
             return List.of(new Problem(
-                    ProblemKind.INTERFACE_MISSING,
+                    Code.INTERFACE_MISSING,
                     name,
                     spec.name() + ": this host has no interface " + name + "; it has " + others,
                     "ip link show   # then set the key interface of " + spec.name()));
@@ -43,14 +43,14 @@ final class InterfaceCheck {
         InterfaceInfo card = found.get();
         if (!card.up()) {
             return List.of(new Problem(
-                    ProblemKind.INTERFACE_DOWN,
+                    Code.INTERFACE_DOWN,
                     name,
                     spec.name() + ": the interface " + name + " is down",
                     "ip link set " + name + " up"));
         }
         if (!card.carrier()) {
             return List.of(new Problem(
-                    ProblemKind.NO_CARRIER,
+                    Code.NO_CARRIER,
                     name,
                     spec.name() + ": the interface " + name + " has no link; check the cable and the switch",
                     "ip link show " + name));
@@ -74,7 +74,7 @@ final class InterfaceCheck {
             return vip.address().isLinkLocal()
                     ? Optional.empty()
                     : Optional.of(new Problem(
-                            ProblemKind.NO_ADDRESS_IN_PREFIX,
+                            Code.NO_ADDRESS_IN_PREFIX,
                             spec.name(),
                             spec.name() + ": " + card.name() + " has no address of its own in the network of " + vip,
                             "ip address add ADDRESS/" + vip.prefixLength() + " dev " + card.name()));
@@ -86,7 +86,7 @@ final class InterfaceCheck {
         }
         VipAddress own = sameSubnet.getFirst();
         return Optional.of(new Problem(
-                ProblemKind.PREFIX_MISMATCH,
+                Code.PREFIX_MISMATCH,
                 spec.name(),
                 spec.name() + ": the virtual address is " + vip + ", and " + card.name() + " has " + own
                         + ", with a different prefix length",
@@ -129,7 +129,7 @@ final class InterfaceCheck {
 
     private static Problem isSource(VipAddress vip, IpAddress own, String device) {
         return new Problem(
-                ProblemKind.VIP_IS_SOURCE,
+                Code.VIP_IS_SOURCE,
                 vip.address().toString(),
                 "this host's own connections start from the virtual address " + vip.address()
                         + " and break when it moves, because " + own + " was added to " + device + " after it",
@@ -140,7 +140,7 @@ final class InterfaceCheck {
 
     private static Problem lifetimeAdvertised(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
         return new Problem(
-                ProblemKind.VIP_LIFETIME_ADVERTISED,
+                Code.VIP_LIFETIME_ADVERTISED,
                 vip.address().toString(),
                 spec.name() + ": " + vip + " is the only address of its prefix here, and has a lifetime of "
                         + spec.vipLifetime().toSeconds()
@@ -160,7 +160,7 @@ final class InterfaceCheck {
         String name = spec.interfaceName();
         return masterOf.apply(name).stream()
                 .map(master -> new Problem(
-                        ProblemKind.INTERFACE_IS_PORT,
+                        Code.INTERFACE_IS_PORT,
                         name,
                         spec.name() + ": " + name + " is a port of " + master + ", which receives all its packets",
                         fix.edit("write " + master + " as interface of " + spec.name())))
@@ -172,7 +172,7 @@ final class InterfaceCheck {
         String start = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
         if (spec.virtualMac().isPresent()) {
             return List.of(new Problem(
-                    ProblemKind.WIFI_SETTINGS,
+                    Code.WIFI_SETTINGS,
                     spec.interfaceName(),
                     start + "where a virtual MAC does not work",
                     fix.edit("remove the virtual MAC of " + spec.name())));
@@ -180,7 +180,7 @@ final class InterfaceCheck {
         if (spec.transport() instanceof Transport.Multicast
                 && spec.downTimerAdverts() <= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS) {
             return List.of(new Problem(
-                    ProblemKind.WIFI_SETTINGS,
+                    Code.WIFI_SETTINGS,
                     spec.interfaceName(),
                     start
                             + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.status.Problem;
-import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -45,7 +45,7 @@ final class OtherRoutersCheck {
         if (!foreignRouters.isEmpty()) {
             findings.add(
                     new Problem(
-                            ProblemKind.VRID_IN_USE,
+                            Code.VRID_IN_USE,
                             spec.name(),
                             spec.name() + ": " + joined(foreignRouters) + " uses the virtual router id " + id + " on "
                                     + spec.interfaceName() + " for " + joined(foreignAddresses),
@@ -54,7 +54,7 @@ final class OtherRoutersCheck {
         }
         if (masters.size() > 1) {
             findings.add(new Problem(
-                    ProblemKind.TWO_MASTERS,
+                    Code.TWO_MASTERS,
                     spec.name(),
                     spec.name() + ": " + joined(masters)
                             + " both advertise virtual router id " + id + " on " + spec.interfaceName()
@@ -85,7 +85,7 @@ final class OtherRoutersCheck {
                 .filter(other -> isSameRouter(spec, other)
                         || other.addresses().stream().map(VipAddress::address).anyMatch(own::contains))
                 .map(other -> new Problem(
-                        ProblemKind.KEEPALIVED_BESIDE,
+                        Code.KEEPALIVED_BESIDE,
                         spec.name(),
                         spec.name() + ": keepalived is still enabled; after the next boot its instance " + other.name()
                                 + " fights for the address",
@@ -105,7 +105,7 @@ final class OtherRoutersCheck {
                 .filter(other -> isSameRouter(spec, other))
                 .map(
                         other -> new Problem(
-                                ProblemKind.KEEPALIVED_BESIDE,
+                                Code.KEEPALIVED_BESIDE,
                                 spec.name(),
                                 spec.name() + ": a keepalived on this host runs the virtual router id "
                                         + spec.virtualRouterId() + " on " + spec.interfaceName() + " too, as "

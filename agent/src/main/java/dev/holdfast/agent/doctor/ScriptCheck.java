@@ -7,7 +7,7 @@ import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.UnsafeScriptPath;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.status.Problem;
-import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.swarm.core.finding.Code;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -67,7 +67,7 @@ final class ScriptCheck {
             return List.of();
         }
         return List.of(new Problem(
-                ProblemKind.USER_UNKNOWN,
+                Code.USER_UNKNOWN,
                 name,
                 name + " is configured to run as " + user + ", a user that this host does not have",
                 user.contains(":")
@@ -79,19 +79,15 @@ final class ScriptCheck {
     static List<Problem> check(Program program) {
         String path = program.path().toString();
         if (!program.exists()) {
-            return List.of(
-                    new Problem(ProblemKind.SCRIPT_MISSING, path, "this host has no file " + path, "ls -l " + path));
+            return List.of(new Problem(Code.SCRIPT_MISSING, path, "this host has no file " + path, "ls -l " + path));
         }
         if (!program.executable()) {
-            return List.of(new Problem(
-                    ProblemKind.SCRIPT_NOT_EXECUTABLE, path, path + " is not executable", "chmod +x " + path));
+            return List.of(
+                    new Problem(Code.SCRIPT_NOT_EXECUTABLE, path, path + " is not executable", "chmod +x " + path));
         }
         return program.writable().stream()
                 .map(found -> new Problem(
-                        ProblemKind.SCRIPT_WRITABLE_BY_OTHERS,
-                        path,
-                        found.consequence(program.writers()),
-                        found.remedy()))
+                        Code.SCRIPT_WRITABLE_BY_OTHERS, path, found.consequence(program.writers()), found.remedy()))
                 .toList();
     }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.status.Problem;
-import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ final class SystemSettingsCheck {
         REQUIRED_CAPABILITIES.forEach((name, bit) -> {
             if ((effective >>> bit & 1) == 0) {
                 findings.add(new Problem(
-                        ProblemKind.CAPABILITY_MISSING,
+                        Code.CAPABILITY_MISSING,
                         name,
                         "this process lacks " + name + ", without which the agent can't run",
                         "sudo holdfast doctor   # in a container: --cap-add " + name.substring(4)));
@@ -42,7 +42,7 @@ final class SystemSettingsCheck {
         });
         if (realTime && (effective >>> SYS_NICE & 1) == 0) {
             findings.add(new Problem(
-                    ProblemKind.REAL_TIME_REFUSED,
+                    Code.REAL_TIME_REFUSED,
                     "CAP_SYS_NICE",
                     "this process lacks CAP_SYS_NICE: without it the agent gets no real-time scheduling, and may be late "
                             + "on a busy host",
@@ -64,7 +64,7 @@ final class SystemSettingsCheck {
             String key = "net.ipv6.conf." + nameInKey + ".disable_ipv6";
             return sysctl.apply(key).filter("1"::equals).stream()
                     .map(_ -> new Problem(
-                            ProblemKind.KERNEL_SETTING,
+                            Code.KERNEL_SETTING,
                             name,
                             spec.name() + ": IPv6 is turned off on " + name,
                             "sysctl -w " + key + "=0"))
@@ -76,7 +76,7 @@ final class SystemSettingsCheck {
             String key = "net.ipv4.conf." + which + ".arp_ignore";
             if (sysctl.apply(key).filter("8"::equals).isPresent()) {
                 findings.add(new Problem(
-                        ProblemKind.KERNEL_SETTING,
+                        Code.KERNEL_SETTING,
                         name,
                         spec.name() + ": " + key + " is 8, so this host answers no ARP request for its addresses",
                         "sysctl -w " + key + "=0"));
@@ -101,7 +101,7 @@ final class SystemSettingsCheck {
         String name = file.get().substring(file.get().lastIndexOf('/') + 1);
         String folder = "/etc/systemd/network/" + name + ".d";
         return List.of(new Problem(
-                ProblemKind.NETWORKD_REMOVES_ADDRESS,
+                Code.NETWORKD_REMOVES_ADDRESS,
                 interfaceName,
                 "systemd-networkd manages " + interfaceName + " by " + file.get()
                         + ", and removes the virtual address whenever it restarts",

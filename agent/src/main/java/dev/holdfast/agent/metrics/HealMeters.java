@@ -3,10 +3,8 @@ package dev.holdfast.agent.metrics;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.core.cluster.Outage;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.journal.ForceResult;
-import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.services.ServiceHealth;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
@@ -86,8 +84,8 @@ final class HealMeters extends SnapshotMeters<HealStatus> {
     }
 
     private static Stream<Row> cures(HealStatus heal) {
-        return Action.CURES.stream().map(action -> {
-            Journal.Count count = heal.cures().getOrDefault(action, Journal.Count.NONE);
+        return HealStatus.CURES.stream().map(action -> {
+            HealStatus.Count count = heal.cures().getOrDefault(action, HealStatus.Count.NONE);
             return row(count.succeeded() + count.failed(), "action", action.label());
         });
     }

@@ -4,7 +4,7 @@ import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.ClusterProblems;
 import dev.holdfast.agent.status.HostProblems;
 import dev.holdfast.agent.status.Problem;
-import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.swarm.core.finding.Code;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
 import java.util.List;
@@ -25,7 +25,7 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
     }
 
     private static Stream<Row> problems(AgentStatus status, Optional<List<Problem>> between) {
-        Map<ProblemKind, Long> counts = new EnumMap<>(ProblemKind.class);
+        Map<Code, Long> counts = new EnumMap<>(Code.class);
         HostProblems.KINDS.forEach(kind -> counts.put(kind, 0L));
         between.ifPresent(_ -> ClusterProblems.KINDS.forEach(kind -> counts.put(kind, 0L)));
         Stream.concat(HostProblems.of(status).stream(), between.orElse(List.of()).stream())

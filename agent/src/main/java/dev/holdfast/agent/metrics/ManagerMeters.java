@@ -1,7 +1,6 @@
 package dev.holdfast.agent.metrics;
 
-import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.once.OnceKeeper;
@@ -23,8 +22,8 @@ final class ManagerMeters extends SnapshotMeters<ManagersStatus> {
     }
 
     private static Stream<Row> repairs(ManagersStatus managers) {
-        return Action.REPAIRS.stream().flatMap(action -> {
-            Journal.Count count = managers.repairs().getOrDefault(action, Journal.Count.NONE);
+        return HealStatus.REPAIRS.stream().flatMap(action -> {
+            HealStatus.Count count = managers.repairs().getOrDefault(action, HealStatus.Count.NONE);
             return results(count.succeeded(), count.failed()).map(row -> row.and(Tags.of("action", action.label())));
         });
     }

@@ -4,7 +4,6 @@ import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.config.SharedSettings;
 import dev.holdfast.agent.status.PeersStatus;
-import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerChannel.ChannelResponse;
@@ -15,21 +14,22 @@ import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.peer.RefusalLog.PeerCounters;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.api.Peers.Heard;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Hosts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -338,56 +338,36 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     @Override
-    public boolean counts(String agent) {
+    public Hosts hosts() {
+        PeerChannel open = channel;
+        List<PeerState> states = open == null ? List.of() : open.peers();
+        Set<String> counted = new HashSet<>();
+        Map<InetAddress, String> byAddress = new HashMap<>();
+        for (PeerState state : states) {
+            String name = state.name();
+            if (name != null) {
+                byAddress.merge(state.address().getAddress(), name, (old, _) -> state.connected() ? name : old);
+                if (!countsMembers() && configuredPeers.counting().contains(state.address())) {
+                    counted.add(name);
+                }
+            }
+        }
         if (countsMembers()) {
-            return membership.list().has(agent);
+            membership.list().members().forEach(member -> counted.add(member.name()));
         }
-        PeerChannel open = channel;
-        return open != null
-                && open.peers().stream()
-                        .anyMatch(state -> agent.equals(state.name())
-                                && configuredPeers.counting().contains(state.address()));
+        return new Hosts(isOff(), configured(), reports.all(), counted, byAddress);
     }
 
     @Override
-    public String agentAt(Endpoint manager) {
-        PeerChannel open = channel;
-        if (open == null) {
-            return "";
-        }
-        String agentAtAddress = open.peers().stream()
-                .filter(state -> state.address().getAddress().equals(manager.address()))
-                .sorted(Comparator.comparing(state -> !state.connected()))
-                .map(PeerState::name)
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse("");
-        if (!agentAtAddress.isEmpty()) {
-            return agentAtAddress;
-        }
-        // Agents may listen on a different network than the Swarm. Then accept an agent that reports this node address,
-        // if only one does.
-        List<String> claims = reports.all().stream()
-                .map(Heard::report)
-                .filter(report -> report.nodeAddress().equals(manager.host()) && counts(report.agent()))
-                .map(AgentReport::agent)
-                .toList();
-        return claims.size() == 1 ? claims.getFirst() : "";
+    public boolean counts(String agent) {
+        return hosts().counts(agent);
     }
 
     @Override
-    public List<Heard> heard() {
-        return reports.all();
-    }
-
-    @Override
-    public Map<String, Long> left() {
-        return reports.left();
-    }
-
-    @Override
-    public Map<String, String> expectedBack(long lostNanos) {
-        return reports.expectedBack(lostNanos, System.nanoTime());
+    public Optional<AgentReport> report(String agent, Duration within) {
+        return ask(agent, new PeerRequest.Report(own.get()), within) instanceof PeerReply.Report(AgentReport theirs)
+                ? Optional.of(theirs)
+                : Optional.empty();
     }
 
     @Override
@@ -494,7 +474,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     host.settings().text().lines().toList(), membership.list(), membership.running());
         } catch (ConfigException e) {
             return new PeerReply.Refused(
-                    ProblemKind.CONFIGURATION_REFUSED.label(), "its file is invalid; run holdfast check there");
+                    Code.CONFIGURATION_REFUSED.label(), "its file is invalid; run holdfast check there");
         }
     }
 
@@ -519,7 +499,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                         : currentFault,
                 // Before the first round, use the number of configured agents.
                 known.equals(ConfiguredPeers.EMPTY) ? current.config().agents().size() : known.configured(),
-                PeerStatusRows.of(open == null ? List.of() : open.peers(), known, reports.all(), System.nanoTime()),
+                PeerStatusRows.of(open == null ? List.of() : open.peers(), known, heard(), System.nanoTime()),
                 requests.all(),
                 counters.all(),
                 !countsMembers() || known.configured() < 2 || membership.list().confirmed(),

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.peers;
 
-import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -21,9 +21,9 @@ public final class SwarmAddresses {
     private Set<InetAddress> nodes = Set.of();
 
     /** {@return the addresses of all nodes last known} */
-    public synchronized Set<InetAddress> of(Optional<HealStatus> status, Optional<SwarmHealer.Poll> poll) {
-        Set<InetAddress> listed = poll.stream()
-                .flatMap(latest -> latest.snapshot().nodes().stream())
+    public synchronized Set<InetAddress> of(Optional<World> world) {
+        Set<InetAddress> listed = world.flatMap(known -> known.engine().withLeader()).stream()
+                .flatMap(seen -> seen.nodes().stream())
                 .map(SwarmNode::address)
                 .map(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
                 .filter(Objects::nonNull)
@@ -34,18 +34,16 @@ public final class SwarmAddresses {
             nodes = listed;
         }
         Set<InetAddress> all = new LinkedHashSet<>(nodes);
-        managers(status, poll).stream()
-                .map(Endpoint::address)
-                .filter(Objects::nonNull)
-                .forEach(all::add);
+        managers(world).stream().map(Endpoint::address).filter(Objects::nonNull).forEach(all::add);
         return all;
     }
 
     /** {@return the managers' endpoints, from the engine's list and from the last leader's list} */
-    public static Set<Endpoint> managers(Optional<HealStatus> status, Optional<SwarmHealer.Poll> poll) {
-        return Stream.concat(
-                        status.stream().flatMap(heal -> heal.managers().stream()),
-                        poll.stream().flatMap(latest -> latest.snapshot().managers().stream()))
+    public static Set<Endpoint> managers(Optional<World> world) {
+        return world.stream()
+                .flatMap(known -> Stream.concat(
+                        known.managers().stream(),
+                        known.membership().views().stream().flatMap(List::stream)))
                 .map(Manager::endpoint)
                 .filter(Objects::nonNull)
                 .collect(Collectors.toSet());

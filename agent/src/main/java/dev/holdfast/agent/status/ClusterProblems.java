@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.status.SharedAddresses.Member;
 import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.vrrp.policy.PriorityRange;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -26,17 +27,17 @@ import java.util.stream.Stream;
 public final class ClusterProblems {
 
     /** The kinds that it can find. */
-    public static final Set<ProblemKind> KINDS = EnumSet.of(
-            ProblemKind.TWO_MASTERS,
-            ProblemKind.TWO_LEADERS,
-            ProblemKind.NO_MASTER,
-            ProblemKind.NOBODY_TAKES_OVER,
-            ProblemKind.HOST_SILENT,
-            ProblemKind.DUPLICATE_PRIORITY,
-            ProblemKind.CONFIGURATION,
-            ProblemKind.CLOCK_SKEW,
-            ProblemKind.WEIGHT_TOO_SMALL,
-            ProblemKind.HEALING_BLOCKED);
+    public static final Set<Code> KINDS = EnumSet.of(
+            Code.TWO_MASTERS,
+            Code.TWO_LEADERS,
+            Code.NO_MASTER,
+            Code.NOBODY_TAKES_OVER,
+            Code.HOST_SILENT,
+            Code.DUPLICATE_PRIORITY,
+            Code.CONFIGURATION,
+            Code.CLOCK_SKEW,
+            Code.WEIGHT_TOO_SMALL,
+            Code.HEALING_BLOCKED);
 
     /** Two hosts may both be MASTER for a moment while one takes over. */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(4);
@@ -59,7 +60,7 @@ public final class ClusterProblems {
     private final Map<Finding, List<String>> addressesByFinding = new LinkedHashMap<>();
 
     /** A problem whose text is {@code before}, then the addresses, then {@code after}. */
-    private record Finding(ProblemKind kind, String before, String after, String remedy) {}
+    private record Finding(Code kind, String before, String after, String remedy) {}
 
     private ClusterProblems(JsonNode all, Instant now) {
         this.all = all;
@@ -106,7 +107,7 @@ public final class ClusterProblems {
                             entry.put(field, problem.path(field).asText());
                         }
                         if (seesLeader.isPresent()
-                                && problem.path("code").asText().equals(ProblemKind.SWARM_NO_LEADER.label())) {
+                                && problem.path("code").asText().equals(Code.SWARM_NO_LEADER.label())) {
                             entry.put("subject", host)
                                     .put(
                                             "text",
@@ -163,7 +164,7 @@ public final class ClusterProblems {
         return problems;
     }
 
-    private void add(ProblemKind kind, String before, SharedAddresses shared, String after, String remedy) {
+    private void add(Code kind, String before, SharedAddresses shared, String after, String remedy) {
         Finding finding = new Finding(kind, truncate(before), truncate(after), remedy);
         if (addressesByFinding.size() < MAX_PROBLEMS_PER_HOST || addressesByFinding.containsKey(finding)) {
             addressesByFinding.computeIfAbsent(finding, _ -> new ArrayList<>()).addAll(shared.addresses());
@@ -183,7 +184,7 @@ public final class ClusterProblems {
         silent.add(host);
         if (agent.path("error").asText().startsWith(PeerRefusal.KEY_CHANGED.label())) {
             problems.add(new Problem(
-                    ProblemKind.HOST_SILENT,
+                    Code.HOST_SILENT,
                     host,
                     host
                             + " and this host do not talk, because one has a new key: it lost its state folder, or two hosts have one name",
@@ -191,7 +192,7 @@ public final class ClusterProblems {
             return;
         }
         problems.add(new Problem(
-                ProblemKind.HOST_SILENT,
+                Code.HOST_SILENT,
                 host,
                 host + " is " + notResponding(agent, now) + ": " + whySilent(agent),
                 address.isEmpty()
@@ -224,7 +225,7 @@ public final class ClusterProblems {
         long skew = agent.path("clockSkewSeconds").asLong();
         if (Math.abs(skew) > TOLERATED_SKEW_SECONDS) {
             problems.add(new Problem(
-                    ProblemKind.CLOCK_SKEW,
+                    Code.CLOCK_SKEW,
                     host,
                     "the clock of " + host + " is " + Math.abs(skew) + " s " + (skew > 0 ? "ahead of" : "behind")
                             + " this host's",
@@ -245,7 +246,7 @@ public final class ClusterProblems {
                 .filter(witness -> !witness.path("outcome").asText().equals("answered"))
                 .findFirst()
                 .ifPresent(witness -> problems.add(new Problem(
-                        ProblemKind.HEALING_BLOCKED,
+                        Code.HEALING_BLOCKED,
                         host,
                         host + " could not heal the Swarm, because it has no usable witness: "
                                 + witness.path("detail").asText(),
@@ -276,7 +277,7 @@ public final class ClusterProblems {
             if (leaders.size() > 1) {
                 problems.add(
                         new Problem(
-                                ProblemKind.TWO_LEADERS,
+                                Code.TWO_LEADERS,
                                 "swarm",
                                 truncate(String.join(" and ", leaders.values()))
                                         + " each say that they lead this Swarm. An old leader stops that within a minute."
@@ -297,7 +298,7 @@ public final class ClusterProblems {
         List<Member> settledMasters = masters.stream().filter(this::isSettled).toList();
         if (settledMasters.size() > 1) {
             add(
-                    ProblemKind.TWO_MASTERS,
+                    Code.TWO_MASTERS,
                     hosts(settledMasters) + (settledMasters.size() == 2 ? " both hold " : " all hold "),
                     shared,
                     ", because they don't hear each other" + difference(settledMasters),
@@ -308,7 +309,7 @@ public final class ClusterProblems {
                 && shared.heardMaster().isEmpty()
                 && shared.members().stream().allMatch(this::isSettled)) {
             add(
-                    ProblemKind.NO_MASTER,
+                    Code.NO_MASTER,
                     silent.isEmpty() ? "no host holds " : "no host that responds holds ",
                     shared,
                     "",
@@ -324,7 +325,7 @@ public final class ClusterProblems {
                     : absent + " of " + (absent + 1) + " hosts " + (absent == 1 ? "is" : "are") + " not available"
                             + (silent.isEmpty() ? "" : ", unless keepalived runs there");
             add(
-                    ProblemKind.NOBODY_TAKES_OVER,
+                    Code.NOBODY_TAKES_OVER,
                     "nobody would take over ",
                     shared,
                     ": " + why,
@@ -370,7 +371,7 @@ public final class ClusterProblems {
                 .collect(Collectors.partitioningBy(m -> m.text("transport").equals("unicast")));
         if (shared.in("MASTER").size() < 2 && unicast.values().stream().noneMatch(List::isEmpty)) {
             add(
-                    ProblemKind.CONFIGURATION,
+                    Code.CONFIGURATION,
                     "the hosts of ",
                     shared,
                     " may not hear each other after a take-over: unicast on "
@@ -386,7 +387,7 @@ public final class ClusterProblems {
                 .forEach((priority, equal) -> {
                     if (equal.size() > 1) {
                         add(
-                                ProblemKind.DUPLICATE_PRIORITY,
+                                Code.DUPLICATE_PRIORITY,
                                 hosts(equal) + " have the same priority for ",
                                 shared,
                                 ", " + priority + ": their addresses decide which of them takes over",
@@ -412,7 +413,7 @@ public final class ClusterProblems {
                         second.host(),
                         second.instance().path("preempt").asBoolean(true))
                 .ifPresent(why -> add(
-                        ProblemKind.WEIGHT_TOO_SMALL,
+                        Code.WEIGHT_TOO_SMALL,
                         "a failed check can never move ",
                         shared,
                         ": " + why,

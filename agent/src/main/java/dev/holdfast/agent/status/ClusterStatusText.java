@@ -3,6 +3,7 @@ package dev.holdfast.agent.status;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.SharedAddresses.Member;
+import dev.holdfast.swarm.core.finding.Code;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ public final class ClusterStatusText {
         text.append('\n');
         HostStatusText.table(text, hosts(agents, clock));
         if (ClusterProblems.hasNoChannel(all)) {
-            if (!all.path("problems").findValuesAsText("code").contains(ProblemKind.NO_SECRET.label())) {
+            if (!all.path("problems").findValuesAsText("code").contains(Code.NO_SECRET.label())) {
                 text.append(PeersStatus.LACKS + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4));
             }
         } else if (agents.size() < 2) {

@@ -17,7 +17,6 @@ import dev.holdfast.swarm.core.cluster.Outage;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.services.ServiceHealth;
 import java.util.List;
@@ -153,8 +152,8 @@ public final class HealJson {
                         .put("explanation", task.explanation())
                         .put("waitingUntil", Objects.toString(task.waitingUntil(), null)));
         ObjectNode repairs = node.putObject("repairs");
-        for (Action action : Action.REPAIRS) {
-            Journal.Count count = status.repairs().getOrDefault(action, Journal.Count.NONE);
+        for (Action action : HealStatus.REPAIRS) {
+            HealStatus.Count count = status.repairs().getOrDefault(action, HealStatus.Count.NONE);
             repairs.putObject(action.label()).put("success", count.succeeded()).put("failure", count.failed());
         }
         return node;

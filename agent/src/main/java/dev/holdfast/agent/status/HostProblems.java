@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.swarm.services.ServiceHealth;
@@ -61,32 +62,32 @@ public final class HostProblems {
             WarningReason.USER_MISSING);
 
     /** The kinds that this class can find. */
-    public static final Set<ProblemKind> KINDS = EnumSet.of(
-            ProblemKind.ADVERTS_REFUSED,
-            ProblemKind.ADVERTS_UNSIGNED,
-            ProblemKind.MEMBERS_UNCONFIRMED,
-            ProblemKind.ADVERTS_REWRITTEN,
-            ProblemKind.ADDRESS_CONFLICT,
-            ProblemKind.INSTANCE_FAULT,
-            ProblemKind.CLOCK_SKEW,
-            ProblemKind.CONFIGURATION_REFUSED,
-            ProblemKind.CONFIGURATION,
-            ProblemKind.SCRIPT_FORCES_SWARM,
-            ProblemKind.SCRIPT_NOT_RUN,
-            ProblemKind.SCRIPT_ADDRESSES_KEEPALIVED,
-            ProblemKind.HOOK_FAILED,
-            ProblemKind.HTTP_CLOSED,
-            ProblemKind.NO_SECRET,
-            ProblemKind.SWARM_NO_LEADER,
-            ProblemKind.DOCKER_DOWN,
-            ProblemKind.SWARM_NODE_SICK,
-            ProblemKind.SERVICES_NOT_WHOLE,
-            ProblemKind.SERVICES_UNKNOWN,
-            ProblemKind.DATA_NOT_PINNED,
-            ProblemKind.PORT_NOT_AT_VIP,
-            ProblemKind.TASK_FROZEN,
-            ProblemKind.TASK_NOT_GUARDED,
-            ProblemKind.NO_MANAGER_MAY_FAIL);
+    public static final Set<Code> KINDS = EnumSet.of(
+            Code.ADVERTS_REFUSED,
+            Code.ADVERTS_UNSIGNED,
+            Code.MEMBERS_UNCONFIRMED,
+            Code.ADVERTS_REWRITTEN,
+            Code.ADDRESS_CONFLICT,
+            Code.INSTANCE_FAULT,
+            Code.CLOCK_SKEW,
+            Code.CONFIGURATION_REFUSED,
+            Code.CONFIGURATION,
+            Code.SCRIPT_FORCES_SWARM,
+            Code.SCRIPT_NOT_RUN,
+            Code.SCRIPT_ADDRESSES_KEEPALIVED,
+            Code.HOOK_FAILED,
+            Code.HTTP_CLOSED,
+            Code.NO_SECRET,
+            Code.SWARM_NO_LEADER,
+            Code.DOCKER_DOWN,
+            Code.SWARM_NODE_SICK,
+            Code.SERVICES_NOT_WHOLE,
+            Code.SERVICES_UNKNOWN,
+            Code.DATA_NOT_PINNED,
+            Code.PORT_NOT_AT_VIP,
+            Code.TASK_FROZEN,
+            Code.TASK_NOT_GUARDED,
+            Code.NO_MANAGER_MAY_FAIL);
 
     private final AgentStatus status;
     private final List<Problem> problems = new ArrayList<>();
@@ -103,11 +104,11 @@ public final class HostProblems {
         found.checkMembers(status.peers());
         status.hooks()
                 .failing()
-                .forEach(hook -> found.add(
-                        ProblemKind.HOOK_FAILED, hook.subject(), hook.text(), "journalctl -u holdfast | grep hook"));
+                .forEach(hook ->
+                        found.add(Code.HOOK_FAILED, hook.subject(), hook.text(), "journalctl -u holdfast | grep hook"));
         if (!status.process().httpOpen()) {
             found.add(
-                    ProblemKind.HTTP_CLOSED,
+                    Code.HTTP_CLOSED,
                     status.node(),
                     "the port for metrics and the page can't be opened; another program may have it",
                     "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
@@ -119,7 +120,7 @@ public final class HostProblems {
                 .toList();
     }
 
-    private void add(ProblemKind kind, String subject, String text, String remedy) {
+    private void add(Code kind, String subject, String text, String remedy) {
         problems.add(new Problem(kind, subject, text, remedy));
     }
 
@@ -132,7 +133,7 @@ public final class HostProblems {
                                 .filter(hmac -> hmac.mode() == HmacMode.ENFORCE)
                                 .isEmpty())) {
             add(
-                    ProblemKind.ADVERTS_UNSIGNED,
+                    Code.ADVERTS_UNSIGNED,
                     "adverts",
                     "adverts need no signature yet, so any device on the network can take the address",
                     "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have run holdfast join");
@@ -142,7 +143,7 @@ public final class HostProblems {
                         .filter(swarm -> swarm.mode() == HealMode.QUORUM)
                         .isPresent()) {
             add(
-                    ProblemKind.MEMBERS_UNCONFIRMED,
+                    Code.MEMBERS_UNCONFIRMED,
                     "members",
                     "too few hosts have confirmed the last change of members, so policy quorum does not heal",
                     "sudo holdfast forget --force HOST   # only if all silent hosts stay off; otherwise start them");
@@ -153,7 +154,7 @@ public final class HostProblems {
         String name = vrrp.spec().name();
         vrrp.conflicts()
                 .forEach(conflict -> add(
-                        ProblemKind.ADDRESS_CONFLICT,
+                        Code.ADDRESS_CONFLICT,
                         conflict.address().toString(),
                         conflict.address() + " is also held by another host, with the MAC " + conflict.mac()
                                 + ": the two don't hear each other",
@@ -167,7 +168,7 @@ public final class HostProblems {
                     .collect(Collectors.joining("; "));
             why += details.isEmpty() ? "" : " (" + details + ")";
             add(
-                    ProblemKind.INSTANCE_FAULT,
+                    Code.INSTANCE_FAULT,
                     name,
                     name + " can't hold " + summarize(vrrp.spec().addresses()) + " on " + status.node() + ": " + why,
                     DOCTOR);
@@ -176,7 +177,7 @@ public final class HostProblems {
                 .filter(this::isRewritten)
                 .forEach(
                         sender -> add(
-                                ProblemKind.ADVERTS_REWRITTEN,
+                                Code.ADVERTS_REWRITTEN,
                                 sender.host().toString(),
                                 "adverts for " + name + " arrive from " + sender.host() + " and are refused ("
                                         + sender.reason().label()
@@ -190,7 +191,7 @@ public final class HostProblems {
                 .filter(sender -> !isRewritten(sender))
                 .filter(sender -> sender.reason() != RejectReason.HMAC_STALE)
                 .forEach(sender -> add(
-                        ProblemKind.ADVERTS_REFUSED,
+                        Code.ADVERTS_REFUSED,
                         sender.host().toString(),
                         describeRefusal(sender, name) + ", so " + status.node() + " does not hear it and both may hold "
                                 + summarize(vrrp.spec().addresses()),
@@ -200,7 +201,7 @@ public final class HostProblems {
                                         + "   # use the same settings on both hosts"));
         vrrp.clock()
                 .ifPresent(clock -> add(
-                        ProblemKind.CLOCK_SKEW,
+                        Code.CLOCK_SKEW,
                         clock.host().toString(),
                         clock.toString(),
                         "sudo timedatectl set-ntp true   # on both hosts"));
@@ -252,7 +253,7 @@ public final class HostProblems {
         configuration
                 .refused()
                 .ifPresent(fault -> add(
-                        ProblemKind.CONFIGURATION_REFUSED,
+                        Code.CONFIGURATION_REFUSED,
                         configuration.file(),
                         "the configuration on disk is not used, and the next start would fail, because it is wrong: "
                                 + fault,
@@ -266,10 +267,10 @@ public final class HostProblems {
                 .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
                 .map(warning -> new Problem(
                         switch (warning.reason()) {
-                            case SCRIPT_FORCES_SWARM -> ProblemKind.SCRIPT_FORCES_SWARM;
-                            case SCRIPT_NOT_RUN -> ProblemKind.SCRIPT_NOT_RUN;
-                            case SCRIPT_ADDRESSES_KEEPALIVED -> ProblemKind.SCRIPT_ADDRESSES_KEEPALIVED;
-                            default -> ProblemKind.CONFIGURATION;
+                            case SCRIPT_FORCES_SWARM -> Code.SCRIPT_FORCES_SWARM;
+                            case SCRIPT_NOT_RUN -> Code.SCRIPT_NOT_RUN;
+                            case SCRIPT_ADDRESSES_KEEPALIVED -> Code.SCRIPT_ADDRESSES_KEEPALIVED;
+                            default -> Code.CONFIGURATION;
                         },
                         warning.position().toString(),
                         warning.message(),
@@ -281,7 +282,7 @@ public final class HostProblems {
         BrokenNodeDiagnosis diagnosis = swarm.diagnosis();
         if (diagnosis != null) {
             add(
-                    ProblemKind.SWARM_NODE_SICK,
+                    Code.SWARM_NODE_SICK,
                     status.node(),
                     diagnosis.text(),
                     diagnosis.steps().isEmpty() ? "sudo holdfast heal status" : String.join("\n", diagnosis.steps()));
@@ -289,40 +290,40 @@ public final class HostProblems {
         SwarmState state = swarm.state();
         if (state == SwarmState.NO_LEADER) {
             add(
-                    ProblemKind.SWARM_NO_LEADER,
+                    Code.SWARM_NO_LEADER,
                     "swarm",
                     "the Swarm has no leader, so nothing can be started or moved"
                             + (swarm.master() ? "; healing: " + swarm.plan().explanation() : ""),
                     "sudo holdfast heal status");
         } else if (state == SwarmState.ELECTING || (state == SwarmState.STARTING && hasLasted(swarm, MAX_START))) {
             add(
-                    ProblemKind.SWARM_NO_LEADER,
+                    Code.SWARM_NO_LEADER,
                     "swarm",
                     "Docker on " + status.node()
                             + " can't tell whether the Swarm has a leader; during an election that is normal",
                     "sudo holdfast heal status");
         } else if (state == SwarmState.LOCKED) {
             add(
-                    ProblemKind.SWARM_NODE_SICK,
+                    Code.SWARM_NODE_SICK,
                     status.node(),
                     "the Swarm on " + status.node() + " is locked, so it runs no tasks",
                     "docker swarm unlock");
         } else if (state == SwarmState.BROKEN && diagnosis == null) {
             add(
-                    ProblemKind.SWARM_NODE_SICK,
+                    Code.SWARM_NODE_SICK,
                     status.node(),
                     "the Swarm node on " + status.node() + " reports an error",
                     "docker info; journalctl -u docker");
         } else if (swarm.fault() == ConnectionFault.PERMISSION_DENIED) {
             add(
-                    ProblemKind.DOCKER_DOWN,
+                    Code.DOCKER_DOWN,
                     status.node(),
                     "the agent on " + status.node()
                             + " may not use Docker's socket, so it neither watches nor heals the Swarm",
                     DOCTOR);
         } else if (state == SwarmState.DOCKER_DOWN && !swarm.managers().isEmpty()) {
             add(
-                    ProblemKind.DOCKER_DOWN,
+                    Code.DOCKER_DOWN,
                     status.node(),
                     "Docker does not answer on " + status.node()
                             + (swarm.master()
@@ -343,8 +344,8 @@ public final class HostProblems {
                             Collectors.mapping(CheckResult::text, Collectors.toList())))
                     .forEach((shared, texts) -> add(
                             CheckResult.areNotKnownYet(texts.stream())
-                                    ? ProblemKind.SERVICES_UNKNOWN
-                                    : ProblemKind.SERVICES_NOT_WHOLE,
+                                    ? Code.SERVICES_UNKNOWN
+                                    : Code.SERVICES_NOT_WHOLE,
                             shared ? "swarm" : status.node(),
                             (shared ? "" : "seen from " + status.node() + ": ") + Excerpt.join("; ", texts),
                             "sudo holdfast test"));
@@ -353,7 +354,7 @@ public final class HostProblems {
         }
         checkManagers(swarm);
         if (!status.peers().on() && swarm.managers().size() > 1) {
-            add(ProblemKind.NO_SECRET, status.node(), PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
+            add(Code.NO_SECRET, status.node(), PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
         }
     }
 
@@ -367,7 +368,7 @@ public final class HostProblems {
                         : " could start on a host without its data, so a lost quorum may wait for holdfast heal now."
                                 + " If every host has that data, give the service the label holdfast.data=movable";
                 add(
-                        ProblemKind.DATA_NOT_PINNED,
+                        Code.DATA_NOT_PINNED,
                         unnamed ? status.node() : "swarm",
                         DataRisk.names(risks) + text,
                         String.join("\n", DataRisk.remedies(risks)));
@@ -389,7 +390,7 @@ public final class HostProblems {
                 && !instances.isEmpty()
                 && instances.stream().allMatch(each -> each.state() == VrrpState.MASTER)) {
             add(
-                    ProblemKind.PORT_NOT_AT_VIP,
+                    Code.PORT_NOT_AT_VIP,
                     status.node(),
                     Excerpt.join("; ", elsewhere) + " (host mode), but " + status.node() + " holds "
                             + summarize(instances.getFirst().spec().addresses())
@@ -410,7 +411,7 @@ public final class HostProblems {
                 && !task.plan().equals(OnceKeeper.State.RUNNING.label())) {
             boolean frozen = task.plan().equals(OnceKeeper.State.FROZEN.label());
             add(
-                    frozen ? ProblemKind.TASK_FROZEN : ProblemKind.TASK_NOT_GUARDED,
+                    frozen ? Code.TASK_FROZEN : Code.TASK_NOT_GUARDED,
                     status.node(),
                     "on " + status.node() + ", " + task.explanation() + (frozen ? "" : "; it could run twice"),
                     "sudo holdfast heal status");
@@ -427,7 +428,7 @@ public final class HostProblems {
                 managers.stream().filter(manager -> manager.reachability().equals("reachable"));
         if (reached.count() <= managers.size() / 2 + 1) {
             add(
-                    ProblemKind.NO_MANAGER_MAY_FAIL,
+                    Code.NO_MANAGER_MAY_FAIL,
                     "swarm",
                     "no manager of the Swarm may fail now: " + (managers.size() / 2 + 1) + " of " + managers.size()
                             + " are needed, and no more are reachable",

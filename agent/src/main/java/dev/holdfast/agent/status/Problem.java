@@ -2,6 +2,7 @@ package dev.holdfast.agent.status;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import dev.holdfast.swarm.core.finding.Code;
 import java.util.List;
 
 /**
@@ -12,7 +13,7 @@ import java.util.List;
  * @param text what is wrong, as a sentence
  * @param remedy the command that fixes it; empty if it goes away by itself
  */
-public record Problem(ProblemKind kind, String subject, String text, String remedy) {
+public record Problem(Code kind, String subject, String text, String remedy) {
 
     /** {@return the problems that {@link ClusterProblems} wrote, with the host's name in the text} */
     public static List<Problem> read(JsonNode problems) {
@@ -21,7 +22,7 @@ public record Problem(ProblemKind kind, String subject, String text, String reme
                     String host = problem.path("host").asText();
                     String text = problem.path("text").asText();
                     return new Problem(
-                            ProblemKind.of(problem.path("code").asText()),
+                            Code.of(problem.path("code").asText()),
                             problem.path("subject").asText(),
                             problem.path("remote").asBoolean()
                                     ? host + " says: " + text

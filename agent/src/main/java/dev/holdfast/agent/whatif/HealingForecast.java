@@ -52,13 +52,13 @@ record HealingForecast(String host, String plan, String reason, long afterSecond
         if (plan instanceof Plan.Act) {
             plan = outage.missingPromises(status).orElse(plan);
         }
-        if (outage.placements() == null && plan instanceof Plan.Act act && !act.dryRun()) {
+        if (outage.placements() == null && plan instanceof Plan.Act) {
             return new HealingForecast(
                     host, "unknown", "", 0, "Whether and when " + host + " heals it depends on the services.");
         }
         long seconds = TimeUnit.NANOSECONDS.toSeconds(nanos);
         String text = switch (plan) {
-            case Plan.Act act when act.dryRun() -> host + " could heal it, but its policy is observe.";
+            case Plan.Would _ -> host + " could heal it, but its policy is observe.";
             case Plan.Act _ ->
                 host + " heals it " + HostStatusText.span(seconds)
                         + " after Docker reports the loss, which takes 15 to 45 s." + waited

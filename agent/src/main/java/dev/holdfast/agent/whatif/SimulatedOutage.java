@@ -179,6 +179,7 @@ record SimulatedOutage(
                         "",
                         StateVersion.NONE,
                         mode(other) == HealMode.OBSERVE,
+                        null,
                         null))
                 .toList();
         Set<String> nodes = reports.stream().map(AgentReport::nodeId).collect(Collectors.toSet());
@@ -212,7 +213,7 @@ record SimulatedOutage(
             // Without a leader, a task that must not run twice is frozen on every host.
             for (String node : spec.once() ? List.<String>of() : service.nodeIds()) {
                 if (node.equals(id)) {
-                    here.add(new TaskContainer("", "", spec.id(), spec.name(), id, false, false));
+                    here.add(new TaskContainer("", "", spec.id(), spec.name(), id, false, false, false));
                 } else if (!loss.has(node)) {
                     elsewhere.add(spec.id());
                 }

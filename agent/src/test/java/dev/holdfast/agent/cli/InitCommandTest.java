@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.status.HostProblems;
-import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.swarm.core.finding.Code;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -121,7 +121,7 @@ class InitCommandTest {
         assertThat(check.run(new CommandLine(check.spec()).parseArgs(keepalived.toString())))
                 .isEqualTo(ExitCode.CONFIGURATION);
         assertThat(HostProblems.ofWarnings(ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), ""))
-                .anyMatch(problem -> problem.kind() == ProblemKind.SCRIPT_ADDRESSES_KEEPALIVED);
+                .anyMatch(problem -> problem.kind() == Code.SCRIPT_ADDRESSES_KEEPALIVED);
     }
 
     @Test

@@ -21,7 +21,6 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.journal.ForceResult;
-import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
@@ -263,7 +262,7 @@ class AgentMetricsTest {
                         List.of(new ServiceHealth.Fault(
                                 new CheckResult(CheckResult.Kind.TASKS, "s1", "s1", false, "web 1/2"), 0, 0))),
                 new Plan.Nothing(Reason.AS_IT_SHOULD_BE, ""),
-                Map.of(Action.RESTART_ENGINE, new Journal.Count(1, 0)),
+                Map.of(Action.RESTART_ENGINE, new HealStatus.Count(1, 0)),
                 null,
                 List.of(),
                 null);
@@ -281,7 +280,7 @@ class AgentMetricsTest {
                         Map.of("VI_1", 2L, "group G1", 4L), Map.of("VI_1", 1L), Map.of("VI_1", 9L), List.of()),
                 Optional.of(heal),
                 Optional.of(new ManagersStatus(
-                        MaintenanceMode.ON, 3, List.of(), Map.of(Action.PROMOTE, new Journal.Count(2, 1)))),
+                        MaintenanceMode.ON, 3, List.of(), Map.of(Action.PROMOTE, new HealStatus.Count(2, 1)))),
                 new PeersStatus(
                         true,
                         "",

@@ -42,13 +42,14 @@ class PeerCodecTest {
             "leader ✓",
             new StateVersion(2, 34_567),
             false,
+            null,
             null);
 
     static Stream<PeerRequest> requests() {
         return Stream.of(
                 new PeerRequest.Report(REPORT),
                 new PeerRequest.Report(
-                        new AgentReport("b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null)),
+                        new AgentReport("b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null, null)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
                 new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
                 new PeerRequest.Release("book", 6, 8),

@@ -89,6 +89,7 @@ class PeerMessengerTest {
                 "",
                 StateVersion.NONE,
                 false,
+                null,
                 null);
     }
 

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.managers.ManagersStatus;
@@ -74,10 +75,7 @@ class HostProblemsTest {
                         false)))
                 .extracting(Problem::kind)
                 .containsExactly(
-                        ProblemKind.CONFIGURATION_REFUSED,
-                        ProblemKind.SCRIPT_FORCES_SWARM,
-                        ProblemKind.HOOK_FAILED,
-                        ProblemKind.HTTP_CLOSED);
+                        Code.CONFIGURATION_REFUSED, Code.SCRIPT_FORCES_SWARM, Code.HOOK_FAILED, Code.HTTP_CLOSED);
     }
 
     @Test

@@ -4,12 +4,26 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.world.Hosts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The other agents, as healing sees them. Every method may be called from any thread. */
 public interface Peers {
+
+    /** {@return who is out there} Never blocks. */
+    default Hosts hosts() {
+        return Hosts.NONE;
+    }
+
+    /** {@return an agent's report of this moment; empty if none came in time} */
+    default Optional<AgentReport> report(String agent, Duration within) {
+        return Optional.empty();
+    }
+
+    // TEMPORARY: all below but ask() goes.
 
     /**
      * A report, and when it came.
@@ -19,7 +33,9 @@ public interface Peers {
     record Heard(AgentReport report, long atNanos) {}
 
     /** {@return how many agents count for a majority, this one included; 0 if there is no channel} */
-    int configured();
+    default int configured() {
+        return hosts().configured();
+    }
 
     /** {@return whether the configuration has no channel} False while a channel is only closed, or not open yet. */
     default boolean isOff() {
@@ -35,7 +51,11 @@ public interface Peers {
     }
 
     /** {@return the latest report of every other agent that was ever heard since this one started, in the order of their names} */
-    List<Heard> heard();
+    default List<Heard> heard() {
+        return hosts().all().stream()
+                .map(host -> new Heard(host.report(), host.heard().nanos()))
+                .toList();
+    }
 
     /** {@return the latest reports that are not older than {@code age}} */
     default List<AgentReport> heardWithin(Duration age, long nowNanos) {
@@ -49,7 +69,9 @@ public interface Peers {
      * {@return the agent that answers at a manager's address, or answered there last; empty if none is known} An agent
      * can claim any node id; use this to verify the claim.
      */
-    String agentAt(Endpoint manager);
+    default String agentAt(Endpoint manager) {
+        return hosts().agentAt(manager);
+    }
 
     /**
      * {@return the agents that were stopped on purpose and were not heard since, by name, and when they said so} A

@@ -20,11 +20,6 @@ public interface ServiceGateway {
     /** Every service; only a manager with a leader answers. */
     ApiReply<List<SwarmService>> services();
 
-    /** A mark of the last event of a service or a node; empty if there was none lately. Cheap, and needs no leader. */
-    default ApiReply<String> lastChange() {
-        return new ApiReply.NotAsked<>();
-    }
-
     /** The ids of the services whose container on this engine has a volume that its successor will not get. */
     default ApiReply<Set<String>> withUnnamedVolumes() {
         return new ApiReply.Ok<>(Set.of());
@@ -68,6 +63,7 @@ public interface ServiceGateway {
     }
 
     /** Starts a container that has stopped. */
+    @Changes
     default ApiReply<String> start(String containerId) {
         return new ApiReply.NotAsked<>();
     }
@@ -80,6 +76,7 @@ public interface ServiceGateway {
     ApiReply<String> runInside(String containerId, String script, List<String> arguments);
 
     /** Replaces every task of a service, following its update settings; only a manager with a leader can. */
+    @Changes
     ApiReply<String> refresh(String serviceId);
 
     /** Why a restart of this engine could do harm to what runs on it; empty if there is no known risk. */

@@ -22,12 +22,15 @@ public interface SwarmAdministration {
     ApiReply<List<Attachment>> attachments();
 
     /** Connects a container to its network again. It gets a new address there. */
+    @Changes
     ApiReply<String> attach(Attachment attachment);
 
     /** Leaves the Swarm with {@code --force}: the engine deletes its Swarm state, and its tasks stop. */
+    @Changes
     ApiReply<String> leave();
 
     /** Joins a Swarm. This node must not be in one. */
+    @Changes
     ApiReply<String> join(JoinRequest request);
 
     /** Reads the join tokens; only a manager with a leader answers. */
@@ -41,6 +44,7 @@ public interface SwarmAdministration {
      *
      * @param role {@code manager} or {@code worker}
      */
+    @Changes
     ApiReply<String> setRole(String nodeId, String role);
 
     /**
@@ -48,12 +52,14 @@ public interface SwarmAdministration {
      *
      * @param from a node that is listed, even if it is down
      */
+    @Changes
     ApiReply<String> inherit(String from, String to);
 
     /** Every service and where it runs; only a manager with a leader answers. */
     ApiReply<Placements> placements();
 
     /** Removes a node's entry. The engine refuses for a node that is not down, and for a manager. */
+    @Changes
     ApiReply<String> removeNode(String nodeId);
 
     /**

@@ -1,10 +1,8 @@
 package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.EngineReplies;
-import java.net.InetAddress;
-import org.jspecify.annotations.Nullable;
+import dev.holdfast.swarm.core.cluster.ForceRequest;
 
 /** The engine's Swarm API: all that healing needs. Implementations may block, but never for ever. */
 public interface SwarmGateway {
@@ -14,10 +12,11 @@ public interface SwarmGateway {
 
     /**
      * Calls {@code init} with {@code ForceNewCluster}: this node becomes the only manager of its cluster, keeping
-     * services, secrets and nodes. It can do harm; only {@code HealCycle} and {@code OverlayNetworkRecovery} call it.
+     * services, secrets and nodes.
      *
      * <p>The answer proves nothing: a force that succeeded can report an error.
      */
+    @Changes
     ApiReply<String> forceNewCluster(ForceRequest request);
 
     /**
@@ -25,6 +24,7 @@ public interface SwarmGateway {
      * takes the network before the old one releases it. So one call stops the node, and a second one starts it. Safe
      * only if this is the only manager.
      */
+    @Changes
     default ApiReply<String> reviveNetwork(ForceRequest request) {
         return new ApiReply.NotAsked<>();
     }
@@ -53,16 +53,4 @@ public interface SwarmGateway {
     default boolean hasLiveRestore() {
         return false;
     }
-
-    /**
-     * The settings that a force must repeat, so that they do not change.
-     *
-     * @param advertiseAddress a local address of this host that is not a VIP
-     * @param port the raft port, 1 to 65535
-     * @param cluster null if unknown: the engine then takes its defaults
-     */
-    record ForceRequest(
-            InetAddress advertiseAddress,
-            int port,
-            @Nullable ClusterFacts cluster) {}
 }

@@ -1,14 +1,16 @@
 package dev.holdfast.swarm.condition;
 
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -110,7 +112,10 @@ public final class Conditions {
             throw new IllegalStateException("no condition asks for the address");
         }
         String host = address.getHostAddress();
-        return new Plan.Act(Action.FORCE, host, Reason.QUORUM_LOST, "advertising " + host + "; " + evidence, dryRun);
+        return new Plan.Act(
+                new Call.Force(new ForceRequest(address, 0, null), List.of(), Set.of()),
+                Reason.QUORUM_LOST,
+                host + evidence + dryRun);
     }
 
     /** Describes the evidence for a force. */

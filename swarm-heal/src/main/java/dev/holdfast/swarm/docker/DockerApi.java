@@ -18,11 +18,9 @@ import dev.holdfast.swarm.docker.EngineJson.Verbatim;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.math.BigDecimal;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -67,25 +65,6 @@ record DockerApi(EngineClient client, Duration timeout) {
                     all.add(reader.apply(model.readValue(parser)));
                 }
                 return List.copyOf(all);
-            }
-        });
-    }
-
-    /** {@return the time of the last matching event within that span; empty if there is none} The engine keeps 256 events. */
-    ApiReply<String> lastEvent(String filter, Duration span) {
-        Instant now = Instant.now();
-        String path = "/events" + filter + "&since=" + now.minus(span).getEpochSecond() + "&until="
-                + BigDecimal.valueOf(now.toEpochMilli(), 3);
-        return client.send("GET", path, null, timeout, answer -> {
-            try (BoundedParser parser = parser(answer, JsonNode.class)) {
-                String last = "";
-                while (parser.nextToken() != null) {
-                    last = EngineJson.JSON
-                            .<JsonNode>readTree(parser)
-                            .path("timeNano")
-                            .asText();
-                }
-                return last;
             }
         });
     }
@@ -169,7 +148,8 @@ record DockerApi(EngineClient client, Duration timeout) {
                     text(labels.get("com.docker.swarm.service.name")),
                     text(labels.get("com.docker.swarm.node.id")),
                     SwarmService.isOn(text(labels.get("holdfast.once"))),
-                    "paused".equals(container.getState()));
+                    "paused".equals(container.getState()),
+                    false);
         });
     }
 

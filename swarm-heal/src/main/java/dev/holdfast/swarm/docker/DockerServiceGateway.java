@@ -89,12 +89,6 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<String> lastChange() {
-        // These events bear the leader's time, and its clock may be behind.
-        return quickApi.lastEvent(filter(Map.of("type", List.of("service", "node"))), Duration.ofMinutes(1));
-    }
-
-    @Override
     public ApiReply<Set<String>> withUnnamedVolumes() {
         return RestartRisk.withUnnamedVolumes(api);
     }
@@ -289,7 +283,10 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<List<TaskContainer>> allContainers() {
-        return api.containers();
+        return api.containers()
+                .map(all -> all.stream()
+                        .map(task -> task.withFrozen(frozen.test(task.container())))
+                        .toList());
     }
 
     @Override

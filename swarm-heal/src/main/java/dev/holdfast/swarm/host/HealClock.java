@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.host;
 
+import dev.holdfast.swarm.core.time.Moment;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.BooleanSupplier;
@@ -15,6 +16,11 @@ public interface HealClock {
     /** {@return the wall clock} */
     default Instant now() {
         return Instant.now();
+    }
+
+    /** {@return the time on both clocks} */
+    default Moment moment() {
+        return new Moment(nanos(), now());
     }
 
     default void sleep(long nanos) throws InterruptedException {

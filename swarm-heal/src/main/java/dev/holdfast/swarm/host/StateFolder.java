@@ -5,9 +5,17 @@ import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import com.fasterxml.jackson.annotation.JsonAutoDetect;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -20,10 +28,13 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +53,18 @@ public interface StateFolder {
     /** Strict: a missing field makes a file invalid. */
     JsonMapper JSON = JsonMapper.builder()
             .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
-            .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+            .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
+            .visibility(PropertyAccessor.IS_GETTER, JsonAutoDetect.Visibility.NONE)
+            .visibility(PropertyAccessor.FIELD, JsonAutoDetect.Visibility.ANY)
+            .addModule(new SimpleModule()
+                    .addSerializer(Instant.class, ToStringSerializer.instance)
+                    .addDeserializer(Instant.class, new JsonDeserializer<Instant>() {
+                        @Override
+                        public Instant deserialize(JsonParser parser, DeserializationContext context)
+                                throws IOException {
+                            return Instant.parse(parser.getText());
+                        }
+                    }))
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build();
 
@@ -64,6 +86,33 @@ public interface StateFolder {
     /** Removes a file, if there is one. */
     void delete(String name) throws IOException;
 
+    /** Something that writes. */
+    interface Write {
+        void run() throws IOException;
+    }
+
+    /**
+     * Sets space aside for {@link #withReserve}.
+     *
+     * @return false if the disk is full, and only that space is left
+     * @throws IOException if that file could not be written even so
+     */
+    default boolean reserve(String name) throws IOException {
+        return true;
+    }
+
+    /** Writes about so many bytes, also on a full disk. */
+    default void withReserve(int bytes, Write write) throws IOException {
+        write.run();
+    }
+
+    /** {@return why a file can't be used, for people} */
+    static String explain(IOException e) {
+        return e instanceof AccessDeniedException
+                ? "permission denied"
+                : Objects.toString(e.getMessage(), e.toString());
+    }
+
     /** {@return the file's location, for messages} */
     default String pathOf(String name) {
         return name;
@@ -72,18 +121,15 @@ public interface StateFolder {
     /**
      * {@return a record that {@link #save} wrote, or null if there is no such file}
      *
-     * @param disabledChecks checks to disable for this file
      * @throws IOException if it cannot be read or is invalid
      */
-    default <T> @Nullable T load(String name, Class<T> type, DeserializationFeature... disabledChecks)
-            throws IOException {
+    default <T> @Nullable T load(String name, Class<T> type) throws IOException {
         byte[] content = read(name);
         try {
             return content == null
                     ? null
                     : JSON.readerFor(type)
                             .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                            .withoutFeatures(disabledChecks)
                             .readValue(verifiedLine(name, content), type);
         } catch (JacksonException e) {
             throw new IOException(pathOf(name) + " cannot be understood: " + e.getOriginalMessage(), e);
@@ -116,10 +162,7 @@ public interface StateFolder {
             return true;
         } catch (IOException e) {
             if (FAILING.add(pathOf(name))) {
-                LOG.warn(
-                        "Cannot save {}: {}",
-                        pathOf(name),
-                        e instanceof AccessDeniedException ? "permission denied" : e.getMessage());
+                LOG.warn("Cannot save {}: {}", pathOf(name), explain(e));
             }
             return false;
         }
@@ -160,6 +203,52 @@ public interface StateFolder {
 
         /** Several times the size of the largest file, the journal. A huge file must not exhaust memory at startup. */
         private static final int MAX_BYTES = 4 << 20;
+
+        private static final String RESERVE = "reserve";
+
+        /** Enough for the calls of several heals. */
+        private static final int RESERVE_BYTES = 512 << 10;
+
+        private static final int BLOCK_BYTES = 4 << 10;
+
+        @Override
+        public boolean reserve(String name) throws IOException {
+            Files.createDirectories(directory);
+            if (!Files.isWritable(directory) || !Files.isWritable(privateFile(name))) {
+                throw new IOException("the folder or the file is read-only");
+            }
+            long missing = RESERVE_BYTES - size(RESERVE);
+            if (directory.toFile().getFreeSpace() < Math.max(missing, 0) + 4 * BLOCK_BYTES) {
+                if (size(RESERVE) < 4 * BLOCK_BYTES) {
+                    throw new IOException("the disk is full");
+                }
+                return false;
+            }
+            if (missing > 0) {
+                // Random, because a file system may compress.
+                byte[] filler = new byte[(int) missing];
+                ThreadLocalRandom.current().nextBytes(filler);
+                Files.write(privateFile(RESERVE), filler, APPEND, SYNC);
+            }
+            return true;
+        }
+
+        @Override
+        public void withReserve(int bytes, Write write) throws IOException {
+            try {
+                write.run();
+            } catch (IOException e) {
+                if (size(RESERVE) == 0) {
+                    throw e;
+                }
+                // Only a little at a time: whatever has filled the disk takes the rest.
+                try (FileChannel reserve = FileChannel.open(directory.resolve(RESERVE), WRITE)) {
+                    reserve.truncate(Math.max(0, reserve.size() - bytes - 2L * BLOCK_BYTES));
+                    reserve.force(true);
+                }
+                write.run();
+            }
+        }
 
         @Override
         public String pathOf(String name) {

@@ -1,10 +1,8 @@
 package dev.holdfast.swarm.journal;
 
 import dev.holdfast.swarm.core.config.HealConfig;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -32,25 +30,6 @@ public record ForceAttempts(List<Call> calls) {
     /** Copies the list and drops the oldest. */
     public ForceAttempts {
         calls = List.copyOf(calls.subList(Math.max(0, calls.size() - MAX_CALLS), calls.size()));
-    }
-
-    /**
-     * {@return the forces of the journal, on the healer's clock} An entry in the future, because the wall clock was set back, counts as just made.
-     *
-     * @param unknownPause the pause after a call whose end is not on record
-     */
-    public static ForceAttempts of(List<Journal.Entry> entries, long nowNanos, Duration unknownPause) {
-        return new ForceAttempts(entries.stream()
-                .map(entry -> new Call(
-                        nowNanos - nanos(entry.age()),
-                        entry.result(),
-                        nanos(entry.result() == null ? unknownPause : entry.pause())))
-                .toList());
-    }
-
-    /** Capped at about 30 years: enough for every cooldown, and no overflow. */
-    private static long nanos(Duration time) {
-        return Math.clamp(TimeUnit.NANOSECONDS.convert(time), 0, 1L << 60);
     }
 
     /** {@return a copy with one more call} */

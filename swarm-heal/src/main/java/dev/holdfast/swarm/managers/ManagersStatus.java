@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.managers;
 
+import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.core.config.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
-import dev.holdfast.swarm.journal.Journal;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param tasks one for each that was checked, in the order of {@link MaintenanceTask}
  * @param repairs the calls made since the start
  */
-public record ManagersStatus(MaintenanceMode mode, int wanted, List<Task> tasks, Map<Action, Journal.Count> repairs) {
+public record ManagersStatus(
+        MaintenanceMode mode, int wanted, List<Task> tasks, Map<Action, HealStatus.Count> repairs) {
 
     public ManagersStatus {
         tasks = List.copyOf(tasks);

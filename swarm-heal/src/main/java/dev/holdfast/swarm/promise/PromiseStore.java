@@ -219,7 +219,7 @@ public final class PromiseStore {
             return true;
         }
         try {
-            folder.save(FILE, new Line(VERSION, changed));
+            folder.withReserve(0, () -> folder.save(FILE, new Line(VERSION, changed)));
             state = changed;
             highestEpochFrom = before != null && before.highest() < changed.highest() ? from : highestEpochFrom;
             return true;

@@ -134,7 +134,7 @@ public final class ServiceCheck {
     private static CompletableFuture<CheckResult> gossipPort(
             SwarmSnapshot seen, String nodeId, String name, String host, ManagerProbe probe, Executor executor) {
         boolean own = nodeId.equals(seen.nodeId());
-        Endpoint port = new Endpoint(host, ServiceWatcher.NETWORK_PORT);
+        Endpoint port = new Endpoint(host, Endpoint.GOSSIP_PORT);
         return CompletableFuture.supplyAsync(() -> own ? probe.listensHere(port) : probe.answers(port), executor)
                 .exceptionally(_ -> false)
                 .thenApply(good -> CheckResult.of(
@@ -164,7 +164,7 @@ public final class ServiceCheck {
                 .forEach(node -> asked.put(
                         node,
                         CompletableFuture.supplyAsync(
-                                () -> probe.answers(new Endpoint(node.hostAddress(), ServiceWatcher.NETWORK_PORT)),
+                                () -> probe.answers(new Endpoint(node.hostAddress(), Endpoint.GOSSIP_PORT)),
                                 executor)));
         return asked.entrySet().stream()
                 .filter(each -> each.getValue().exceptionally(_ -> false).join())

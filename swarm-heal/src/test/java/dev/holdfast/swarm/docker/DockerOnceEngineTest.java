@@ -159,8 +159,8 @@ class DockerOnceEngineTest {
                 """);
         assertThat(engine.tasks())
                 .containsExactly(
-                        new TaskContainer("c1", "t1", "db", "db", "n1", true, false),
-                        new TaskContainer("c2", "t2", "web", "web", "n1", false, true));
+                        new TaskContainer("c1", "t1", "db", "db", "n1", true, false, false),
+                        new TaskContainer("c2", "t2", "web", "web", "n1", false, true, false));
     }
 
     /** The transport has no time-out of its own there. */

@@ -135,8 +135,8 @@ class EngineAnswerLimitsTest {
                 [{"Labels":{%s"com.docker.swarm.task.id":"t1","holdfast.once":"true"},"Id":"c1"},{"Id":"c2"}]""".formatted(labels));
         assertThat(api.containers())
                 .isEqualTo(new ApiReply.Ok<>(List.of(
-                        new TaskContainer("c1", "t1", "", "", "", true, false),
-                        new TaskContainer("c2", "", "", "", "", false, false))));
+                        new TaskContainer("c1", "t1", "", "", "", true, false, false),
+                        new TaskContainer("c2", "", "", "", "", false, false, false))));
     }
 
     @Test

@@ -473,10 +473,10 @@ class OnceKeeperTest {
         public List<TaskContainer> tasks() {
             List<TaskContainer> tasks = new ArrayList<>();
             if (foreignContainer) {
-                tasks.add(new TaskContainer("copy", "t", "s", "s", "removed", false, false));
+                tasks.add(new TaskContainer("copy", "t", "s", "s", "removed", false, false, false));
             }
             if (started) {
-                tasks.add(new TaskContainer("db", "task", "db", "db", "worker", containerLabel, false));
+                tasks.add(new TaskContainer("db", "task", "db", "db", "worker", containerLabel, false, false));
             }
             return tasks;
         }
@@ -529,7 +529,18 @@ class OnceKeeperTest {
         private static Heard heard(String name, String node) {
             return new Heard(
                     new AgentReport(
-                            name, false, SwarmState.HAS_LEADER, 0, node, "", "", "m1", StateVersion.NONE, false, null),
+                            name,
+                            false,
+                            SwarmState.HAS_LEADER,
+                            0,
+                            node,
+                            "",
+                            "",
+                            "m1",
+                            StateVersion.NONE,
+                            false,
+                            null,
+                            null),
                     0);
         }
 

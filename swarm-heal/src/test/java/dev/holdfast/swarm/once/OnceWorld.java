@@ -345,7 +345,7 @@ final class OnceWorld {
             }
             return tasks.stream()
                     .filter(task -> task.host == number && !task.ended)
-                    .map(task -> new TaskContainer(task.id, task.id, SERVICE, SERVICE, "node", false, false))
+                    .map(task -> new TaskContainer(task.id, task.id, SERVICE, SERVICE, "node", false, false, false))
                     .toList();
         }
 

@@ -99,7 +99,18 @@ class ProposerTest {
                     .filter(n -> !n.equals(name))
                     .map(n -> new Heard(
                             new AgentReport(
-                                    n, false, SwarmState.NO_LEADER, 0, "", "", "c", "", StateVersion.NONE, false, null),
+                                    n,
+                                    false,
+                                    SwarmState.NO_LEADER,
+                                    0,
+                                    "",
+                                    "",
+                                    "c",
+                                    "",
+                                    StateVersion.NONE,
+                                    false,
+                                    null,
+                                    null),
                             clock.nanos()
                                     - (n.startsWith("gone")
                                             ? Duration.ofMinutes(1).toNanos()

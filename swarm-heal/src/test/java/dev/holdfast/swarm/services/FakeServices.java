@@ -58,7 +58,7 @@ public class FakeServices implements ServiceGateway {
     /** Saves what an agent on that node knows once it has seen such an engine with a leader. */
     public static void seenBefore(StateFolder folder, String nodeId) {
         folder.trySave(
-                ServiceWatcher.FILE,
+                "services.json",
                 new TaskMap(nodeId, List.of(), Map.of(), Map.of(), Map.of(), Set.of(), Map.of(), Set.of()));
     }
 }

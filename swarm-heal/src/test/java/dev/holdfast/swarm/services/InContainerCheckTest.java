@@ -29,7 +29,7 @@ class InContainerCheckTest {
     private final List<SwarmTask> tasks = new ArrayList<>(
             List.of(task("web", "1", "10.0.1.3"), task("web", "2", "10.0.1.4"), task("db", "1", "10.0.1.7")));
     private final List<TaskContainer> here =
-            new ArrayList<>(List.of(new TaskContainer("c1", "web1", "web", "web", "n1", false, false)));
+            new ArrayList<>(List.of(new TaskContainer("c1", "web1", "web", "web", "n1", false, false, false)));
     private final List<List<String>> asked = new ArrayList<>();
     private final Set<String> withoutShell = new HashSet<>();
     private List<CheckResult> checks = List.of();
@@ -124,7 +124,7 @@ class InContainerCheckTest {
     /** The kernel still accepts connections and answers pings for it. */
     @Test
     void aPausedContainerIsAFault() {
-        here.add(new TaskContainer("c2", "db1", "db", "db", "n1", false, true));
+        here.add(new TaskContainer("c2", "db1", "db", "db", "n1", false, true, false));
         assertThat(faults(found("web", "10.0.1.3", "10.0.1.4"), "asked"))
                 .extracting(CheckResult::text)
                 .containsExactly("a task of db is paused; docker unpause c2 resumes it");
@@ -133,7 +133,7 @@ class InContainerCheckTest {
     @Test
     void imagesWithoutAShellDoNotEndTheSearchForOneThatHasIt() {
         for (int i = 2; i <= 4; i++) {
-            here.add(new TaskContainer("c" + i, "web1", "web", "web", "n1", false, false));
+            here.add(new TaskContainer("c" + i, "web1", "web", "web", "n1", false, false, false));
         }
         withoutShell.addAll(List.of("c1", "c2", "c3"));
         assertThat(faults(found("web", "10.0.1.9"), "asked")).isNotEmpty();
@@ -192,7 +192,7 @@ class InContainerCheckTest {
         assertThat(faults("OCI runtime exec failed: \"sh\": executable file not found in $PATH"))
                 .isEmpty();
         assertThat(faults("name web", "name db")).as("cut off").isEmpty();
-        here.set(0, new TaskContainer("c1", "web1", "web", "web", "n1", false, true));
+        here.set(0, new TaskContainer("c1", "web1", "web", "web", "n1", false, true, false));
         asked.clear();
         assertThat(faults("asked"))
                 .singleElement()

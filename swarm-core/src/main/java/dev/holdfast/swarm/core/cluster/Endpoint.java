@@ -16,6 +16,9 @@ public record Endpoint(String host, int port) {
     /** The default raft port. */
     public static final int SWARM_PORT = 2377;
 
+    /** The gossip port of the overlay networks; every engine in a Swarm listens there. */
+    public static final int GOSSIP_PORT = 7946;
+
     /** A host without a colon, one in brackets, or an IPv6 address; then an optional port. */
     private static final Pattern HOST_AND_PORT =
             Pattern.compile("(?<host>[^:\\[]+|\\[.+]|[^:\\[]*:[^:]*:.*)(?::(?<port>\\d{1,5}))?");

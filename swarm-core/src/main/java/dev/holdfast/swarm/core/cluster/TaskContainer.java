@@ -9,6 +9,7 @@ package dev.holdfast.swarm.core.cluster;
  * @param labelled whether the container itself has the label {@code holdfast.once}; only managers know the service's
  *     labels
  * @param paused whether somebody paused it with {@code docker pause}
+ * @param frozen whether this agent has frozen it, because it must not run twice
  */
 public record TaskContainer(
         String container,
@@ -17,4 +18,10 @@ public record TaskContainer(
         String service,
         String nodeId,
         boolean labelled,
-        boolean paused) {}
+        boolean paused,
+        boolean frozen) {
+
+    public TaskContainer withFrozen(boolean now) {
+        return new TaskContainer(container, taskId, serviceId, service, nodeId, labelled, paused, now);
+    }
+}

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Action;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param lineage how new its copy of the cluster is
  * @param observes whether it only says what it would do
  * @param runningServices the ids of the services that have a container on its host; null if not reported, e.g. by a manager with a leader
+ * @param intent what it is doing to the cluster, or has just done; the others wait for it
  */
 public record AgentReport(
         String agent,
@@ -30,7 +32,8 @@ public record AgentReport(
         String leaderId,
         StateVersion lineage,
         boolean observes,
-        @Nullable Set<String> runningServices) {
+        @Nullable Set<String> runningServices,
+        @Nullable Action intent) {
 
     /** A host with more services does not list them. */
     public static final int MAX_SERVICES = 200;

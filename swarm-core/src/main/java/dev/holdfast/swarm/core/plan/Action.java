@@ -1,44 +1,129 @@
 package dev.holdfast.swarm.core.plan;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
-import java.util.Collections;
-import java.util.EnumSet;
-import java.util.Set;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** What Holdfast does to a Swarm. */
+/** The table of all that Holdfast does to Docker. The gate enforces each row. */
 public enum Action implements LabelledEnum {
-    /** A new cluster is forced: this node becomes its only manager. */
-    FORCE,
-    /** The overlay network of this node, which a force has left dead, is started again. */
-    REVIVE_NETWORK,
-    /** Stalled connections to a manager are reset, so that they are opened again. */
-    RECONNECT,
-    /** A VXLAN link that the engine left behind is deleted. */
-    REMOVE_LINK,
-    /** A service that healing has stopped, and that Swarm does not restart, is started again. */
-    START_SERVICE,
-    /** A container outside of services, which a restart of the engine has left stopped, is started again. */
-    START_CONTAINER,
-    /** The engine of this host is restarted. */
-    RESTART_ENGINE,
-    /** This node leaves its Swarm. */
-    LEAVE,
-    /** This node joins a Swarm. */
-    JOIN,
-    /** A node that joined again gets the labels and the availability that it had. */
-    LABEL,
-    /** A container outside of services, which a leave took off a network of the Swarm, is connected again. */
-    ATTACH,
-    /** A worker becomes a manager. */
-    PROMOTE,
-    /** A manager becomes a worker. */
-    DEMOTE,
-    /** The entry of a node is removed. */
-    REMOVE;
+    /** {@code max-attempts} and {@code backoff} limit it further. */
+    FORCE(
+            Call.Force.class,
+            Scope.CLUSTER,
+            new Limit(30, Duration.ZERO),
+            Step.BEGINS,
+            Risk.STOPS_TASKS,
+            Risk.EVICTS_MANAGERS),
 
-    /** Repairs of what a force has broken, and those that stop nothing. */
-    public static final Set<Action> CURES = Collections.unmodifiableSet(EnumSet.range(REVIVE_NETWORK, RESTART_ENGINE));
+    // After a force.
+    RESTART_ENGINE(
+            Call.RestartEngine.class,
+            Scope.CLUSTER,
+            Limit.perHour(4),
+            Step.BEGINS,
+            Risk.STOPS_TASKS,
+            Risk.COSTS_A_VOTE),
 
-    /** Actions that maintain the nodes of a Swarm. */
-    public static final Set<Action> REPAIRS = Collections.unmodifiableSet(EnumSet.range(LEAVE, REMOVE));
+    // The kernel.
+    REMOVE_LINK(Call.RemoveLink.class, Scope.KERNEL, Limit.perHour(3), Step.BEGINS),
+
+    // This node.
+    LEAVE(Call.Leave.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.STOPS_TASKS, Risk.COSTS_A_VOTE),
+
+    // Other nodes.
+    PROMOTE(Call.Promote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
+    DEMOTE(Call.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
+    REMOVE(Call.Remove.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
+
+// Data.
+;
+
+    /** Whom an action concerns. */
+    public enum Scope implements LabelledEnum {
+        /** This host's network. It is done also while the engine hangs. */
+        KERNEL,
+        /** It does no harm if other hosts act at the same time. */
+        ENGINE,
+        /** One host at a time. */
+        CLUSTER
+    }
+
+    /** The place of an action in its procedure. */
+    public enum Step {
+        BEGINS,
+        /** It ends what Holdfast has begun. So it is done also after a switch to {@code observe}. */
+        FINISHES
+    }
+
+    /** What can go wrong. The gate has a check for each. */
+    public enum Risk implements LabelledEnum {
+        /** Swarm may start them elsewhere, without their data. */
+        STOPS_TASKS,
+        /** This manager is away for a while. */
+        COSTS_A_VOTE,
+        /** The quorum changes. */
+        CHANGES_MANAGERS,
+        /** All other managers are thrown out. */
+        EVICTS_MANAGERS
+    }
+
+    /**
+     * How often one host may do it to one subject.
+     *
+     * @param backoff the pause after a failure; it doubles with each further one
+     */
+    public record Limit(int perHour, Duration backoff) {
+        static Limit perHour(int times) {
+            return new Limit(times, Duration.ofSeconds(30));
+        }
+    }
+
+    private static final Map<Class<?>, Action> BY_CALL =
+            Stream.of(values()).collect(Collectors.toMap(Action::callType, action -> action));
+
+    private final Class<? extends Call> callType;
+    private final Scope scope;
+    private final Step step;
+
+    @SuppressWarnings("ImmutableEnumChecker")
+    private final Limit limit;
+
+    @SuppressWarnings("ImmutableEnumChecker")
+    private final List<Risk> risks;
+
+    Action(Class<? extends Call> callType, Scope scope, Limit limit, Step step, Risk... risks) {
+        this.callType = callType;
+        this.scope = scope;
+        this.limit = limit;
+        this.step = step;
+        this.risks = List.of(risks);
+    }
+
+    static Action of(Call call) {
+        return Objects.requireNonNull(BY_CALL.get(call.getClass()));
+    }
+
+    public Class<? extends Call> callType() {
+        return callType;
+    }
+
+    public Scope scope() {
+        return scope;
+    }
+
+    public Limit limit() {
+        return limit;
+    }
+
+    public Step step() {
+        return step;
+    }
+
+    public List<Risk> risks() {
+        return risks;
+    }
 }

@@ -1,8 +1,10 @@
 package dev.holdfast.swarm.core.plan;
 
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Moment;
+import java.time.Instant;
 
-/** What to do now, always with a named reason. Never final: the next poll decides again. */
+/** What to do now, always with a named reason. Never final: the next round decides again. */
 public sealed interface Plan {
 
     /** {@return the plan where nothing is wrong} */
@@ -13,7 +15,7 @@ public sealed interface Plan {
     /** {@return the reason, as it is counted and logged} */
     Reason reason();
 
-    /** {@return the details; may be empty} */
+    /** {@return the details, for people only; may be empty} */
     String detail();
 
     /** {@return the kind of plan, e.g. {@code would-force}} */
@@ -22,7 +24,8 @@ public sealed interface Plan {
             case Nothing _ -> "nothing-to-do";
             case Wait _ -> "wait";
             case Refuse _ -> "refuse";
-            case Act act -> (act.dryRun ? "would-" : "") + act.action.label();
+            case Act act -> act.action().label();
+            case Would would -> "would-" + would.act().kind();
         };
     }
 
@@ -38,7 +41,7 @@ public sealed interface Plan {
 
     /** {@return whether two plans are equal apart from their details} */
     default boolean sameAs(Plan other) {
-        return kind().equals(other.kind()) && reason() == other.reason();
+        return getClass() == other.getClass() && reason() == other.reason();
     }
 
     /** Nothing is wrong, or this host is not responsible. */
@@ -47,23 +50,55 @@ public sealed interface Plan {
     /**
      * Something will change by itself.
      *
-     * @param untilNanos the earliest time at which another plan is possible, on the healer's clock
+     * @param until the earliest time at which another plan is possible
      */
-    record Wait(Reason reason, String detail, long untilNanos) implements Plan {}
+    record Wait(Reason reason, String detail, Moment until) implements Plan {
+        // TEMPORARY, until the conditions read the World.
+        public Wait(Reason reason, String detail, long untilNanos) {
+            this(reason, detail, new Moment(untilNanos, Instant.EPOCH));
+        }
+
+        public long untilNanos() {
+            return until.nanos();
+        }
+    }
 
     /** Something is wrong, and nothing is done about it. */
     record Refuse(Reason reason, String detail) implements Plan {}
 
-    /**
-     * Something is done.
-     *
-     * @param subject the target: the id of a node, service or container, or an address; empty for this node
-     * @param dryRun whether it is only reported, because the policy or the mode is observe
-     */
-    record Act(Action action, String subject, Reason reason, String detail, boolean dryRun) implements Plan {
+    /** From a rule: a wish. From the gate: something to do now. */
+    record Act(Call call, Reason reason, String detail) implements Plan {
+
+        public Action action() {
+            return call.action();
+        }
+
+        public String subject() {
+            return call.subject();
+        }
+
         @Override
         public boolean sameAs(Plan other) {
-            return Plan.super.sameAs(other) && other instanceof Act act && act.subject.equals(subject);
+            return other instanceof Act act && act.reason == reason && act.call.sameAs(call);
+        }
+    }
+
+    /** What would be done now, if this agent did not only observe. */
+    record Would(Act act) implements Plan {
+
+        @Override
+        public Reason reason() {
+            return act.reason();
+        }
+
+        @Override
+        public String detail() {
+            return act.detail();
+        }
+
+        @Override
+        public boolean sameAs(Plan other) {
+            return other instanceof Would would && would.act.sameAs(act);
         }
     }
 }

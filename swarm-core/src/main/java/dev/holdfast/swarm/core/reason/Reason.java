@@ -12,6 +12,14 @@ import java.util.Set;
  */
 public enum Reason implements LabelledEnum {
 
+    // The gate: why a wish of any rule is not carried out.
+    GRACE("it may still end by itself"),
+    LIMIT_REACHED("this was done too often within an hour; check this host"),
+    OTHER_HOST_ACTS("another host acts on the swarm; only one does at a time"),
+    MANAGERS_OFF("swarm.managers.mode is off"),
+    /** The gate asks such a wish for no policy, limit or turn. */
+    ORDERED("an operator's order"),
+
     // Healing: nothing to do, or something to wait for.
 
     /** {@code swarm.enabled = false}. */
@@ -131,7 +139,7 @@ public enum Reason implements LabelledEnum {
     /** The engine does not answer, or the node is still starting. */
     ENGINE_NOT_READY("the engine is not ready yet"),
     LEADER_REACHES_IT("the leader reaches this manager, so nothing is to be repaired"),
-    GRACE("a manager that dropped out gets time to rejoin by itself"),
+
     LIMBO("the leader lists this node as a manager, but raft does not have it"),
     EVICTED("the cluster was forced elsewhere, and its list lacks this node, which nobody demoted"),
     /** Its raft does not start. */

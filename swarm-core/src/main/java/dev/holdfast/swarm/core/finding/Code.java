@@ -1,0 +1,165 @@
+package dev.holdfast.swarm.core.finding;
+
+import java.util.Arrays;
+import java.util.Locale;
+
+/** What can be wrong with a host or between hosts. Status, page, doctor and metrics all use these names. */
+public enum Code {
+    /** Two hosts are MASTER of one virtual address. */
+    TWO_MASTERS(Severity.ERROR),
+    /** Another host answers for an address that this one holds. */
+    ADDRESS_CONFLICT(Severity.ERROR),
+    /** The adverts of another host are refused, so that both may hold the address. */
+    ADVERTS_REFUSED(Severity.ERROR),
+    /** The hosts share a secret, but still accept adverts from anybody. */
+    ADVERTS_UNSIGNED(Severity.WARNING),
+    /** A change of members lacks a majority, so policy quorum can't heal. */
+    MEMBERS_UNCONFIRMED(Severity.WARNING),
+    /** NAT changes the source of another host's adverts, so they are refused. */
+    ADVERTS_REWRITTEN(Severity.ERROR),
+    /** No host holds the address. */
+    NO_MASTER(Severity.ERROR),
+    /** No other host could take over the address from its MASTER. */
+    NOBODY_TAKES_OVER(Severity.WARNING),
+    /** An instance can't hold its addresses on this host. */
+    INSTANCE_FAULT(Severity.WARNING),
+    /** A host that is known does not answer. */
+    HOST_SILENT(Severity.WARNING),
+    /** Two hosts have the same priority. */
+    DUPLICATE_PRIORITY(Severity.WARNING),
+    /** The weights of the checks are too small to move an address. */
+    WEIGHT_TOO_SMALL(Severity.WARNING),
+    /** The host is configured, but its agent does not run. */
+    AGENT_NOT_RUNNING(Severity.ERROR),
+    /** A manager could not heal the Swarm, because it has no usable witness. */
+    HEALING_BLOCKED(Severity.WARNING),
+    /** A Swarm has several managers, and this agent has no secret to talk to their agents. */
+    NO_SECRET(Severity.WARNING),
+    /** The clocks of two hosts differ. */
+    CLOCK_SKEW(Severity.WARNING),
+    /** The file was changed and is wrong, so the agent runs an older one. */
+    CONFIGURATION_REFUSED(Severity.ERROR),
+    /** Something in the configuration does not fit this host. */
+    CONFIGURATION(Severity.WARNING),
+    /** A script forces a new Swarm cluster, which can destroy a healthy one. */
+    SCRIPT_FORCES_SWARM(Severity.ERROR),
+    /** A script would force a new Swarm cluster, so none of it runs. */
+    SCRIPT_NOT_RUN(Severity.WARNING),
+    /** A script stops, starts or looks for keepalived, so it no longer does its job. */
+    SCRIPT_ADDRESSES_KEEPALIVED(Severity.ERROR),
+    /** A hook failed when it ran last. */
+    HOOK_FAILED(Severity.WARNING),
+    /** The port for metrics and the page can't be opened. */
+    HTTP_CLOSED(Severity.WARNING),
+    /** The Swarm has no leader. */
+    SWARM_NO_LEADER(Severity.ERROR),
+    /** Two managers lead the same Swarm. */
+    TWO_LEADERS(Severity.ERROR),
+    /** Docker does not run or can't be asked. */
+    DOCKER_DOWN(Severity.ERROR),
+    /** A Swarm node has a problem that it can't fix by itself. */
+    SWARM_NODE_SICK(Severity.ERROR),
+    /** Services lack tasks, or clients can't reach them. */
+    SERVICES_NOT_WHOLE(Severity.ERROR),
+    /** A new leader has not heard all nodes yet, so it does not know whether their tasks run. */
+    SERVICES_UNKNOWN(Severity.WARNING),
+    /** A service has data on its host and is not tied to it, so a lost quorum may not be healed. */
+    DATA_NOT_PINNED(Severity.WARNING),
+    /** A port in host mode does not answer on the host that holds the virtual addresses. */
+    PORT_NOT_AT_VIP(Severity.WARNING),
+    /** A task that must not run twice is frozen, so its clients get no answer. */
+    TASK_FROZEN(Severity.ERROR),
+    /** A task that must not run twice would not be frozen if its host is cut off. */
+    TASK_NOT_GUARDED(Severity.WARNING),
+    /** The configuration file does not exist. */
+    CONFIGURATION_MISSING(Severity.ERROR),
+    /** The configuration holds a password, and others may read it. */
+    PASSWORD_READABLE(Severity.ERROR),
+    /** Test packets between two hosts do not arrive. */
+    FIREWALL_DROPS(Severity.ERROR),
+    /** Small packets arrive and large ones do not. */
+    LARGE_PACKETS_LOST(Severity.ERROR),
+    /** An instance's interface does not exist. */
+    INTERFACE_MISSING(Severity.ERROR),
+    /** The interface is a port of a bridge or bond, which receives all its packets. */
+    INTERFACE_IS_PORT(Severity.ERROR),
+    /** The interface is a Wi-Fi card, and the instance has settings that need a cable. */
+    WIFI_SETTINGS(Severity.WARNING),
+    /** The interface is set down. */
+    INTERFACE_DOWN(Severity.ERROR),
+    /** The interface is up but has no link. */
+    NO_CARRIER(Severity.ERROR),
+    /** The virtual address is in no network of the interface. */
+    NO_ADDRESS_IN_PREFIX(Severity.WARNING),
+    /** The interface's own address has another prefix length than the virtual one. */
+    PREFIX_MISMATCH(Severity.WARNING),
+    /** The host's own connections start from a virtual address, and break when it moves. */
+    VIP_IS_SOURCE(Severity.WARNING),
+    /** Router advertisements may pass the short lifetime of a virtual address on to clients. */
+    VIP_LIFETIME_ADVERTISED(Severity.WARNING),
+    /** A setting of the kernel keeps the virtual address from being used. */
+    KERNEL_SETTING(Severity.ERROR),
+    /** systemd-networkd removes the virtual address whenever it is restarted. */
+    NETWORKD_REMOVES_ADDRESS(Severity.WARNING),
+    /** Another router uses the same virtual router id on the same link, for other addresses. */
+    VRID_IN_USE(Severity.ERROR),
+    /** A keepalived on this host runs the same virtual router, or will after the next boot. */
+    KEEPALIVED_BESIDE(Severity.ERROR),
+    /** A script or hook is not there. */
+    SCRIPT_MISSING(Severity.ERROR),
+    /** A script or hook may not be executed. */
+    SCRIPT_NOT_EXECUTABLE(Severity.ERROR),
+    /** Users other than its owner may change a program that the agent runs. */
+    SCRIPT_WRITABLE_BY_OTHERS(Severity.ERROR),
+    /** A script's user does not exist. */
+    USER_UNKNOWN(Severity.ERROR),
+    /** Docker is installed or tracked, and its socket is not there. */
+    DOCKER_SOCKET_MISSING(Severity.WARNING),
+    /** Docker's socket may not be used, or nobody listens there. */
+    DOCKER_SOCKET_REFUSED(Severity.ERROR),
+    /** A capability is missing without which the agent can't run. */
+    CAPABILITY_MISSING(Severity.ERROR),
+    /** Real-time scheduling is configured but not permitted. */
+    REAL_TIME_REFUSED(Severity.WARNING),
+    /** A kind that only a newer version knows. */
+    OTHER(Severity.WARNING),
+    /** If one more manager fails, the Swarm loses its leader. */
+    NO_MANAGER_MAY_FAIL(Severity.WARNING);
+
+    /** How bad it is. */
+    public enum Severity {
+        /** Something does not work, or will not when it is needed. */
+        ERROR,
+        /** Something may not work. */
+        WARNING;
+
+        /** {@return its name for people and programs} */
+        public String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private final Severity severity;
+    private final String label = name().toLowerCase(Locale.ROOT).replace('_', '-');
+
+    Code(Severity severity) {
+        this.severity = severity;
+    }
+
+    public static Code of(String label) {
+        return Arrays.stream(values())
+                .filter(kind -> kind.label.equals(label))
+                .findFirst()
+                .orElse(OTHER);
+    }
+
+    /** {@return how bad it is} */
+    public Severity severity() {
+        return severity;
+    }
+
+    /** {@return its name for people and programs, for example {@code two-masters}} */
+    public String label() {
+        return label;
+    }
+}

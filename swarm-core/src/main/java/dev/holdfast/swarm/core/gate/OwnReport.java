@@ -1,0 +1,58 @@
+package dev.holdfast.swarm.core.gate;
+
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** What this agent tells the others each second. */
+public final class OwnReport {
+
+    private OwnReport() {}
+
+    /** {@return the report of an agent that watches no Swarm} */
+    public static AgentReport withoutSwarm(String agent, boolean master) {
+        return new AgentReport(agent, master, null, 0, "", "", "", "", StateVersion.NONE, false, null, null);
+    }
+
+    public static AgentReport of(String agent, World world) {
+        Timed<Engine.Reading> poll = world.engine().poll();
+        SwarmSnapshot seen = world.engine().snapshot();
+        // An engine that hangs has no state.
+        SwarmSnapshot fresh = world.engine().isFresh(world.now()) ? seen : null;
+        return new AgentReport(
+                agent,
+                world.role().isMaster(),
+                fresh == null ? null : fresh.state(),
+                poll == null || fresh == null
+                        ? 0
+                        : poll.seen().since(poll.since()).toMillis(),
+                seen == null ? "" : seen.nodeId(),
+                seen == null ? "" : seen.nodeAddress(),
+                world.clusterId(),
+                fresh == null ? "" : fresh.leader().map(Manager::id).orElse(""),
+                world.memory().copy().version(),
+                Gate.onlyObserves(Action.FORCE, world),
+                fresh == null || fresh.state() == SwarmState.HAS_LEADER ? null : runningServices(world),
+                world.history().intent(world.now()));
+    }
+
+    private static @Nullable Set<String> runningServices(World world) {
+        return world.value(new Question.Containers())
+                .map(all -> all.stream()
+                        .filter(task -> !task.frozen())
+                        .map(TaskContainer::serviceId)
+                        .collect(Collectors.toSet()))
+                .orElse(null);
+    }
+}

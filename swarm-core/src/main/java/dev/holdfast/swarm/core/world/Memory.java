@@ -1,0 +1,31 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.time.Timed;
+
+/**
+ * What the engine forgets or does not always tell. It is saved when it changes, so it holds nothing that changes on a quiet day, no secret
+ * and no {@link Moment}. Rules must be safe without it.
+ *
+ * @param dataFolder where the engine keeps its data
+ */
+public record Memory(boolean everInSwarm, String dataFolder, KnownManagers known, Copy copy) {
+
+    public static final Memory EMPTY = new Memory(false, "/var/lib/docker", KnownManagers.NONE, Copy.NONE);
+
+    /** @param world has the answer already */
+    Memory after(Observation seen, World world) {
+        Timed<Engine.Reading> poll = world.engine().poll();
+        if (!(seen instanceof Observation.Answered<?> answer) || poll == null) {
+            return this;
+        }
+        boolean polled = answer.question() instanceof Question.Poll;
+        SwarmSnapshot snapshot = poll.value().snapshot();
+        return new Memory(
+                everInSwarm || !snapshot.nodeId().isEmpty() || snapshot.state() == SwarmState.LOCKED,
+                poll.value().dataFolder().isEmpty() ? dataFolder : poll.value().dataFolder(),
+                polled ? known.after(snapshot) : known,
+                polled ? copy.after(snapshot) : copy);
+    }
+}

@@ -1,0 +1,82 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Something that a sensor can find out without changing anything. Equal questions share one answer.
+ *
+ * @param <T> the answer; a failure is an answer too
+ */
+public sealed interface Question<T> {
+
+    /** What an event of the engine is about. */
+    enum Change {
+        /** The engine has started or stopped. */
+        ENGINE,
+        NODE,
+        /** A service, a secret or a config. Only managers hear of them. */
+        SERVICE,
+        /** A container on this host. */
+        CONTAINER
+    }
+
+    /** {@return whether such an event may change the answer} */
+    default boolean dependsOn(Change change) {
+        return false;
+    }
+
+    /** The engine's part in the Swarm. */
+    record Poll() implements Question<Engine.Reading> {
+        @Override
+        public boolean dependsOn(Change change) {
+            return change == Change.ENGINE || change == Change.NODE;
+        }
+    }
+
+    /** Whether the journal can be read and written. */
+    record Disk() implements Question<Storage> {}
+
+    /** Another agent's report of this moment; empty if it does not answer. */
+    record Report(String agent) implements Question<Optional<AgentReport>> {}
+
+    /** A request to another agent. */
+    record Ask(String agent, PeerRequest request) implements Question<PeerReply> {}
+
+    /** The addresses on this host's interfaces. */
+    record Addresses() implements Question<Set<InetAddress>> {}
+
+    /** The running containers of services on this host, frozen ones too. Needs no leader. */
+    record Containers() implements Question<ApiReply<List<TaskContainer>>> {
+        @Override
+        public boolean dependsOn(Change change) {
+            return change == Change.ENGINE || change == Change.CONTAINER;
+        }
+    }
+
+    /** The services and their tasks. Needs a leader. */
+    record Services() implements Question<ApiReply<Workload>> {
+        @Override
+        public boolean dependsOn(Change change) {
+            return true;
+        }
+    }
+
+    // ---- before a force
+
+    // ---- after a force
+
+    // ---- the managers
+
+    // ---- data
+
+    // ---- addresses of services
+}

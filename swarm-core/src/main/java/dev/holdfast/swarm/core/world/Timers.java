@@ -1,0 +1,38 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timed;
+import java.util.List;
+
+/**
+ * For how long things have been as they are. All of it starts anew with the agent.
+ *
+ * @param wishes what the rules want, and since when without a break
+ */
+public record Timers(Moment started, List<Timed<Plan.Act>> wishes) {
+
+    static Timers start(Moment now) {
+        return new Timers(now, List.of());
+    }
+
+    /** {@return since when a rule has wanted this; {@code now} if it is new} */
+    public Moment wantedSince(Plan.Act act, Moment now) {
+        return wishes.stream()
+                .filter(wish -> wish.value().sameAs(act))
+                .map(Timed::since)
+                .findFirst()
+                .orElse(now);
+    }
+
+    /** @param world has the observation already */
+    Timers after(Observation seen, World world) {
+        return new Timers(started, seen instanceof Observation.Planned planned ? wished(planned, world.now()) : wishes);
+    }
+
+    private List<Timed<Plan.Act>> wished(Observation.Planned planned, Moment now) {
+        return planned.wishes().stream()
+                .map(act -> new Timed<>(act, now, now, wantedSince(act, now)))
+                .toList();
+    }
+}

@@ -1,0 +1,127 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.RaftMembership;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timed;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** All that this agent knows at one moment. Rules, the gate and findings read nothing else. Immutable. */
+public record World(
+        Moment now,
+        Settings settings,
+        Role role,
+        Hosts hosts,
+        Answers answers,
+        History history,
+        Engine engine,
+        Memory memory,
+        Timers timers) {
+
+    /** {@return the world of an agent that has just started} */
+    public static World start(Moment now, Settings settings, Memory memory) {
+        return new World(
+                now,
+                settings,
+                Role.NONE,
+                Hosts.NONE,
+                Answers.NONE,
+                History.EMPTY,
+                new Engine(null, now, ""),
+                memory,
+                Timers.start(now));
+    }
+
+    /** {@return the world after something has happened} This is the only place where a timer starts. */
+    public World after(Observation seen) {
+        Moment time = seen instanceof Observation.Tick tick ? tick.now() : now;
+        World next = new World(
+                time,
+                settings.after(seen, time),
+                role.after(seen, time),
+                seen instanceof Observation.Tick tick ? tick.hosts() : hosts,
+                answers.after(seen),
+                seen instanceof Observation.Recorded(History.Entry entry) ? history.with(entry) : history,
+                engine.after(seen),
+                memory,
+                timers);
+        return new World(
+                time,
+                next.settings,
+                next.role,
+                next.hosts,
+                next.answers,
+                next.history,
+                next.engine,
+                memory.after(seen, next),
+                timers.after(seen, next));
+    }
+
+    /** {@return the latest answer; empty until the first one arrives} */
+    public <T> Optional<T> answer(Question<T> question) {
+        return answers.to(question).map(Timed::value);
+    }
+
+    /** {@return the engine's latest answer; empty also if it has failed} */
+    public <T> Optional<T> value(Question<ApiReply<T>> question) {
+        return answer(question).orElse(null) instanceof ApiReply.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
+    }
+
+    /** {@return this node's id; the last known one while the engine is down or broken; empty if there is none} */
+    public String nodeId() {
+        SwarmSnapshot seen = engine.snapshot();
+        if (seen == null) {
+            return "";
+        }
+        return seen.nodeId().isEmpty() && SwarmState.isOutOfOrder(seen.state())
+                ? memory.known().nodeId()
+                : seen.nodeId();
+    }
+
+    /** {@return what the last leader said of this node's Swarm; null if there never was one} */
+    public @Nullable ClusterFacts cluster() {
+        return memory.known().nodeId().equals(nodeId()) ? memory.known().cluster() : null;
+    }
+
+    /** {@return the id of {@link #cluster}; empty if it is not known} */
+    public String clusterId() {
+        ClusterFacts cluster = cluster();
+        return cluster == null ? "" : cluster.id();
+    }
+
+    /** {@return the leader's list of managers, else the last leader's, else the engine's own} */
+    public List<Manager> managers() {
+        SwarmSnapshot seen = engine.snapshot();
+        List<Manager> known = memory.known().managersFor(nodeId());
+        return seen != null && (seen.state() == SwarmState.HAS_LEADER || known.isEmpty()) ? seen.managers() : known;
+    }
+
+    /** {@return the other managers, by both sources} */
+    public RaftMembership membership() {
+        SwarmSnapshot seen = engine.snapshot();
+        return seen == null || seen.nodeId().isEmpty()
+                ? RaftMembership.UNKNOWN
+                : RaftMembership.of(seen.nodeId(), memory.known().managersFor(seen.nodeId()), seen.managers());
+    }
+
+    /** {@return whether an agent's node belongs to this node's cluster} */
+    public boolean isSameCluster(AgentReport report) {
+        String own = clusterId().isEmpty() ? memory.copy().clusterId() : clusterId();
+        return (!own.isEmpty() && own.equals(report.clusterId()))
+                || membership().others().stream()
+                        .anyMatch(manager -> manager.id().equals(report.nodeId()));
+    }
+
+    /** {@return the reports of this cluster's agents that are younger than {@code age}} */
+    public List<AgentReport> agents(Duration age) {
+        return hosts.heardWithin(age, now).stream().filter(this::isSameCluster).toList();
+    }
+}

@@ -1,0 +1,27 @@
+package dev.holdfast.swarm.api;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import java.util.List;
+import java.util.Map;
+
+/** What healing needs of this host besides Docker's API. Methods may block, but never for ever. */
+public interface HostGateway {
+
+    /** Runs the command that restarts the engine, for two minutes at most. */
+    @Changes
+    ApiReply<String> restartEngine(List<String> command);
+
+    /** {@return whether a connection to the manager has sent the same data several times} */
+    boolean isStalled(Endpoint manager);
+
+    /** Resets the stalled connections to the manager, and no others. */
+    @Changes
+    ApiReply<String> reset(Endpoint manager);
+
+    /** {@return the names of the links that are down, by index} */
+    Map<Integer, String> linksDown();
+
+    @Changes
+    ApiReply<String> removeLink(int index);
+}

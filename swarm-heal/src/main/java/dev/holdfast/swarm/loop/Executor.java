@@ -1,0 +1,160 @@
+package dev.holdfast.swarm.loop;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rule;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.sense.Ports;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The only code that changes Docker. It has one slot, and one way: a line in the journal, a last look, rule and gate again, one call, and a
+ * line with the result.
+ */
+final class Executor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Executor.class);
+
+    /** If so many looks are all too slow or too early, the call is cancelled. */
+    private static final int MAX_LOOKS = 4;
+
+    /** How long a force may take to show this node as leader. */
+    private static final Duration VERIFY_WITHIN = Duration.ofSeconds(60);
+
+    private final Ports ports;
+    private final Gate gate;
+    private final CurrentWorld world;
+    private final Senses senses;
+    private final Journal journal;
+
+    Executor(Ports ports, Gate gate, CurrentWorld world, Senses senses, Journal journal) {
+        this.ports = ports;
+        this.gate = gate;
+        this.world = world;
+        this.senses = senses;
+        this.journal = journal;
+    }
+
+    /** Carries out what the gate has admitted. Blocks, for some minutes at most. {@return how it ended} */
+    History.Entry run(Rule rule, Plan.Act admitted) {
+        long id = ports.random().nextLong();
+        Plan plan;
+        try {
+            plan = lastLook(rule, journal.begin(id, admitted));
+        } catch (IOException e) {
+            plan = new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
+        } catch (RuntimeException e) {
+            plan = new Plan.Refuse(Reason.CALL_FAILED, e.toString());
+        }
+        History.Entry entry = world.get()
+                .history()
+                .running()
+                .orElseGet(() -> History.Entry.begin(id, admitted, ports.clock().moment()));
+        if (!(plan instanceof Plan.Act act) || Thread.currentThread().isInterrupted()) {
+            return journal.end(
+                    entry,
+                    Result.CANCELLED,
+                    plan instanceof Plan.Act
+                            ? "the agent stops"
+                            : plan.explanation() + " [" + plan.reasonLabel() + "]");
+        }
+        LOG.warn(
+                "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());
+        ApiReply<String> reply;
+        try {
+            reply = call(act.call(), world.get());
+        } catch (RuntimeException e) {
+            reply = new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, e.toString());
+        }
+        // The engine goes on with a call that nobody waits for.
+        Result failed = Thread.currentThread().isInterrupted() ? Result.UNKNOWN : Result.FAILURE;
+        return journal.end(entry, reply instanceof ApiReply.Ok<String> ? Result.SUCCESS : failed, reply.text());
+    }
+
+    /** {@return the act that is in the journal, if it may be done this instant; otherwise why not} */
+    private Plan lastLook(Rule rule, History.Entry begun) throws IOException {
+        History.Entry entry = begun;
+        lookAtAll(rule, entry.act());
+        Plan obstacle = new Plan.Refuse(Reason.STALE_EVIDENCE, "things change faster than this host can act");
+        for (int look = 0; look < MAX_LOOKS; look++) {
+            World now = world.get();
+            Plan plan = gate.decide(rule, now);
+            if (plan instanceof Plan.Act act && act.sameAs(entry.act())) {
+                if (act.call().equals(entry.call())) {
+                    return act;
+                }
+                entry = journal.amend(entry, act);
+            } else if (plan.reason() == Reason.STALE_EVIDENCE) {
+                senses.askAll(Gate.stale(entry.act(), rule, now));
+            } else if (plan instanceof Plan.Wait wait
+                    && wait.reason() == Reason.OTHER_HOST_ACTS
+                    && !now.now().isBefore(wait.until())
+                    && ports.clock().pause()) {
+                obstacle = plan;
+                lookAtAll(rule, entry.act());
+            } else {
+                return plan instanceof Plan.Act ? obstacle : plan;
+            }
+        }
+        return obstacle;
+    }
+
+    /** The engine comes last, because a leader may be elected while the others are asked. */
+    private void lookAtAll(Rule rule, Plan.Act act) {
+        Set<Question<?>> questions = new LinkedHashSet<>();
+        Gate.needs(act, rule, world.get()).forEach(need -> questions.add(need.question()));
+        boolean polls = questions.remove(new Question.Poll());
+        senses.askAll(List.copyOf(questions));
+        if (polls) {
+            senses.ask(new Question.Poll());
+        }
+    }
+
+    private ApiReply<String> call(Call call, World now) {
+        return switch (call) {
+            case Call.Force force -> verifyLeads(ports.swarm().forceNewCluster(force.request()));
+
+            // After a force.
+            case Call.RestartEngine _ ->
+                ports.host().restartEngine(now.settings().heal().restartEngine());
+
+            // The kernel.
+            case Call.RemoveLink link -> ports.host().removeLink(link.index());
+
+            // This node.
+            case Call.Leave _ -> ports.administration().leave();
+
+            // Other nodes.
+            case Call.Promote node -> ports.administration().setRole(node.subject(), "manager");
+            case Call.Demote node -> ports.administration().setRole(node.subject(), "worker");
+            case Call.Remove node -> ports.administration().removeNode(node.subject());
+
+            // Data.
+        };
+    }
+
+    /** The answer proves nothing: a force that succeeded can report an error. Only the state does. */
+    private ApiReply<String> verifyLeads(ApiReply<String> answer) {
+        boolean leads = ports.clock()
+                .await(() -> senses.ask(new Question.Poll()).snapshot().selfIsLeader(), VERIFY_WITHIN);
+        SwarmSnapshot seen = Objects.requireNonNull(world.get().engine().snapshot());
+        String text = answer.text() + "; afterwards: " + seen.state() + ", " + seen.detail();
+        return leads ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
+    }
+}

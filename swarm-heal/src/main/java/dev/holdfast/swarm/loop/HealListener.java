@@ -1,0 +1,23 @@
+package dev.holdfast.swarm.loop;
+
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.History;
+
+/** Hears what the loop finds and does. Methods are called from several threads, and must return at once. */
+public interface HealListener {
+
+    /** A round has ended. */
+    default void round(Round round) {}
+
+    /** The Swarm's state or the connection's fault has changed. Also called after the first poll. */
+    default void stateChanged(SwarmSnapshot snapshot) {}
+
+    /** A rule's plan has changed its kind or reason. */
+    default void decided(Rules rule, Plan plan) {}
+
+    /** A call has ended, or was cancelled. */
+    default void acted(History.Entry entry) {}
+}

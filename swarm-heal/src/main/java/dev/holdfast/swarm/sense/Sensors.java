@@ -1,0 +1,76 @@
+package dev.holdfast.swarm.sense;
+
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.SwarmClassifier;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.journal.Journal;
+import java.time.Duration;
+
+/** Answers each {@link Question}. Blocks, but never for ever. Thread-safe. */
+public final class Sensors {
+
+    /** Longer than another agent's own probe takes. */
+    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
+
+    private final Ports ports;
+    private final Journal journal;
+
+    public Sensors(Ports ports, Journal journal) {
+        this.ports = ports;
+        this.journal = journal;
+    }
+
+    /** {@return the answer, with its times} */
+    @SuppressWarnings("unchecked")
+    public <T> Observation.Answered<T> ask(Question<T> question, World world) {
+        Moment asked = ports.clock().moment();
+        return new Observation.Answered<>(
+                question, (T) answer(question, world), asked, ports.clock().moment());
+    }
+
+    /** @param world for what is too large to be part of a question */
+    @SuppressWarnings("UnusedVariable") // TEMPORARY
+    private Object answer(Question<?> question, World world) {
+        return switch (question) {
+            case Question.Poll _ -> poll();
+            case Question.Disk _ -> journal.check();
+            case Question.Report(String agent) -> ports.peers().report(agent, PEER_TIMEOUT);
+            case Question.Ask(String agent, PeerRequest request) ->
+                ports.peers().ask(agent, request, PEER_TIMEOUT);
+            case Question.Addresses _ -> ports.addresses().current();
+            case Question.Containers _ -> ports.services().allContainers();
+            case Question.Services _ -> workload(ports.services());
+
+            // Before a force.
+
+            // After a force.
+
+            // The managers.
+
+            // Data.
+
+            // Addresses of services.
+        };
+    }
+
+    private Engine.Reading poll() {
+        SwarmGateway engine = ports.swarm();
+        return new Engine.Reading(
+                SwarmClassifier.classify(engine.observe(), ports.clock().nanos()),
+                engine.dataFolder(),
+                engine.hasLiveRestore());
+    }
+
+    private static ApiReply<Workload> workload(ServiceGateway engine) {
+        return engine.services()
+                .then(services -> engine.tasks().map(tasks -> new Workload(services, tasks, engine.listsEndedTasks())));
+    }
+}
