@@ -123,11 +123,45 @@ public final class SwarmClassifier {
 
     private SwarmSnapshot of(SwarmState state, String detail, List<Manager> managers, List<SwarmNode> nodes) {
         return new SwarmSnapshot(
-                state, detail, null, info.nodeId(), info.nodeAddress(), managers, nodes, info.cluster(), now);
+                state,
+                detail,
+                null,
+                info.nodeId(),
+                info.nodeAddress(),
+                managers,
+                nodes,
+                info.cluster(),
+                now,
+                state == SwarmState.BROKEN ? fault(detail) : EngineFault.NONE,
+                switch (info.localNodeState().toLowerCase(Locale.ROOT)) {
+                    case "pending" -> SwarmSnapshot.LocalState.PENDING;
+                    case "error" -> SwarmSnapshot.LocalState.ERROR;
+                    default -> SwarmSnapshot.LocalState.OTHER;
+                });
+    }
+
+    private EngineFault fault(String message) {
+        EngineFault fault = EngineFault.of(message);
+        return fault == EngineFault.NONE
+                        && info.nodeId().isEmpty()
+                        && info.localNodeState().equalsIgnoreCase("active")
+                ? EngineFault.NODE_LOST
+                : fault;
     }
 
     private static SwarmSnapshot down(ConnectionFault fault, String detail, long now) {
-        return new SwarmSnapshot(SwarmState.DOCKER_DOWN, detail, fault, "", "", List.of(), List.of(), null, now);
+        return new SwarmSnapshot(
+                SwarmState.DOCKER_DOWN,
+                detail,
+                fault,
+                "",
+                "",
+                List.of(),
+                List.of(),
+                null,
+                now,
+                EngineFault.of(detail),
+                SwarmSnapshot.LocalState.OTHER);
     }
 
     /**

@@ -29,7 +29,49 @@ public record SwarmSnapshot(
         List<Manager> managers,
         List<SwarmNode> nodes,
         @Nullable ClusterFacts cluster,
-        long observedNanos) {
+        long observedNanos,
+        EngineFault engineFault,
+        LocalState localState) {
+
+    /** What the engine says of its node's start. */
+    public enum LocalState {
+        /** It has started without a quorum, and has seen no leader since. */
+        PENDING,
+        /** The node has failed or has restarted itself, perhaps long ago. */
+        ERROR,
+        OTHER
+    }
+
+    /** A snapshot of an engine that reports no fault. */
+    public SwarmSnapshot(
+            SwarmState state,
+            String detail,
+            @Nullable ConnectionFault fault,
+            String nodeId,
+            String nodeAddress,
+            List<Manager> managers,
+            List<SwarmNode> nodes,
+            @Nullable ClusterFacts cluster,
+            long observedNanos) {
+        this(
+                state,
+                detail,
+                fault,
+                nodeId,
+                nodeAddress,
+                managers,
+                nodes,
+                cluster,
+                observedNanos,
+                EngineFault.NONE,
+                LocalState.OTHER);
+    }
+
+    /** {@return whether the engine has stopped its node, with all its tasks, and can't start a new one} */
+    public boolean isStuck() {
+        return state == SwarmState.BROKEN
+                && (engineFault == EngineFault.NODE_LOST || engineFault == EngineFault.ADDRESS_NOT_LOCAL);
+    }
 
     /** The healer does not act on older data. More than the longest poll interval plus the slowest round of probes. */
     public static final Duration MAX_AGE = Duration.ofSeconds(15);
