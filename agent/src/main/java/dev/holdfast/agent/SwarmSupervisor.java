@@ -112,7 +112,7 @@ final class SwarmSupervisor implements AutoCloseable {
                 HealClock.system());
         OnceKeeper once = new OnceKeeper(
                 new DockerOnceEngine(docker, () -> loop.world().memory().copy().nodeId(), heartbeats),
-                () -> loop.world().nodeId(),
+                loop::world,
                 peers.get(),
                 tieBreaker,
                 StateFolder.in(stateDir));

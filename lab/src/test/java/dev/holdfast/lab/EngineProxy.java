@@ -112,10 +112,12 @@ final class EngineProxy implements AutoCloseable {
                     new Call(words[0], words[1].replaceFirst("\\?.*", ""), new String(body, StandardCharsets.UTF_8));
             Meddler now = meddler;
             now.request(call);
-            byte[] answer = ask(alone(head), body);
-            now.answer(call);
             OutputStream out = Channels.newOutputStream(client);
-            out.write(answer);
+            ByteArrayOutputStream answer = new ByteArrayOutputStream();
+            // The stream of events has no end to wait for.
+            ask(alone(head), body, call.path().endsWith("/events") ? out : answer);
+            now.answer(call);
+            answer.writeTo(out);
             out.flush();
         } catch (IOException | Lost e) {
             // The connection ends without an answer, as it does when a process between two others dies.
@@ -126,13 +128,13 @@ final class EngineProxy implements AutoCloseable {
         }
     }
 
-    private byte[] ask(String head, byte[] body) throws IOException {
+    private void ask(String head, byte[] body, OutputStream answer) throws IOException {
         try (SocketChannel engine = SocketChannel.open(UnixDomainSocketAddress.of(engineSocket))) {
             OutputStream out = Channels.newOutputStream(engine);
             out.write(head.getBytes(StandardCharsets.ISO_8859_1));
             out.write(body);
             out.flush();
-            return Channels.newInputStream(engine).readAllBytes();
+            Channels.newInputStream(engine).transferTo(answer);
         }
     }
 

@@ -5,18 +5,16 @@ import static dev.holdfast.swarm.docker.EngineJson.instant;
 import static dev.holdfast.swarm.docker.EngineJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Swarm;
 import com.github.dockerjava.api.model.SwarmDispatcherConfig;
 import com.github.dockerjava.api.model.SwarmSpec;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.EngineReplies;
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.peer.TaskAssignments;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
@@ -32,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -53,7 +52,6 @@ public final class DockerOnceEngine implements OnceEngine {
     private static final long OLD_TASK_TIMEOUT_MILLIS = 60_000;
 
     private static final int NO_SUCH_NODE = 404;
-    private static final long DEFAULT_HEARTBEAT_NANOS = 5_000_000_000L;
 
     private final DockerApi api;
     private final Supplier<String> ownNodeId;
@@ -83,7 +81,7 @@ public final class DockerOnceEngine implements OnceEngine {
         long heartbeat = Optional.ofNullable(swarm.getSpec())
                 .map(SwarmSpec::getDispatcher)
                 .map(SwarmDispatcherConfig::getHeartbeatPeriod)
-                .orElse(DEFAULT_HEARTBEAT_NANOS);
+                .orElse(DEFAULT_HEARTBEAT.toNanos());
         long period = Duration.ofNanos(heartbeat).toMillis();
         ApiReply<Node> node = api.get("/nodes/" + nodeId, com.github.dockerjava.api.model.SwarmNode.class)
                 .map(found -> new Node(DockerSwarmGateway.node(found).state(), instant(found.getUpdatedAt())));
@@ -195,13 +193,16 @@ public final class DockerOnceEngine implements OnceEngine {
     public List<Endpoint> managers() {
         EngineReplies replies = new EngineReplies(
                 api.get("/info", JsonNode.class).then(DockerSwarmGateway::info), new ApiReply.NotAsked<>());
-        SwarmSnapshot seen = SwarmClassifier.classify(replies, 0);
-        return seen.state() == SwarmState.WORKER
-                ? seen.managers().stream()
-                        .map(Manager::endpoint)
-                        .filter(Objects::nonNull)
-                        .toList()
-                : List.of();
+        return OnceEngine.managersOfWorker(SwarmClassifier.classify(replies, 0));
+    }
+
+    @Override
+    public OptionalLong pid(String container) {
+        InspectContainerResponse found =
+                value(api.get("/containers/" + container + "/json", InspectContainerResponse.class));
+        return found == null || found.getState() == null
+                ? OptionalLong.empty()
+                : OptionalLong.of(EngineJson.orZero(found.getState().getPidLong()));
     }
 
     @Override

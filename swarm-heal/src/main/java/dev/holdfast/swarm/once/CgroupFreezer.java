@@ -2,14 +2,20 @@ package dev.holdfast.swarm.once;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.LongPredicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,16 +28,16 @@ import org.slf4j.LoggerFactory;
 final class CgroupFreezer implements OnceKeeper.Freezer {
     private static final Logger LOG = LoggerFactory.getLogger(CgroupFreezer.class);
 
-    /** Deeper than any engine puts its containers. */
-    private static final int MAX_DEPTH = 8;
-
     /** The values for "not frozen" in v2 and v1. */
     private static final Set<String> THAWED_VALUES = Set.of("0", "THAWED");
 
     private final Path root;
     private final FreezeWatchdog watchdog;
     private final LongPredicate killer;
-    private final Map<String, Path> groups = new HashMap<>();
+    private final Path proc;
+
+    /** By container id; empty for one whose group this agent can't see. */
+    private final Map<String, String> groups = new ConcurrentHashMap<>();
 
     /**
      * Uses the kernel's cgroups.
@@ -39,7 +45,11 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
      * @param owner identifies this agent, also after a restart
      */
     CgroupFreezer(String owner) {
-        this(Path.of("/sys/fs/cgroup"), new FreezeWatchdog(owner, FreezeWatchdog.SCRIPT), CgroupFreezer::killProcess);
+        this(
+                Path.of("/sys/fs/cgroup"),
+                Path.of("/proc"),
+                new FreezeWatchdog(owner, FreezeWatchdog.SCRIPT),
+                CgroupFreezer::killProcess);
     }
 
     /**
@@ -48,7 +58,8 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
      * @param root where the cgroups are mounted
      * @param killer kills a process by its id; false if it lives on
      */
-    CgroupFreezer(Path root, FreezeWatchdog watchdog, LongPredicate killer) {
+    CgroupFreezer(Path root, Path proc, FreezeWatchdog watchdog, LongPredicate killer) {
+        this.proc = proc;
         this.watchdog = watchdog;
         this.killer = killer;
         Path v1Root = root.resolve("freezer");
@@ -60,27 +71,53 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
         watchdog.close();
     }
 
-    /** {@return the control group of a container, under any parent; null if there is none} */
-    private @Nullable Path group(String container) {
-        Path known = groups.get(container);
-        if (known != null && Files.isDirectory(known)) {
-            return known;
-        }
-        groups.values().removeIf(group -> !Files.isDirectory(group));
-        try (Stream<Path> found = Files.find(
-                root,
-                MAX_DEPTH,
-                (path, attributes) -> attributes.isDirectory()
-                        && path.getFileName().toString().contains(container))) {
-            Path group = found.findFirst().orElse(null);
-            if (group != null) {
-                groups.put(container, group);
+    @Override
+    public void locate(List<String> containers, Function<String, OptionalLong> pids) {
+        groups.keySet().removeIf(container -> !containers.contains(container) && !exists(container));
+        for (String container : containers) {
+            if (!groups.containsKey(container)) {
+                OptionalLong pid = pids.apply(container);
+                if (pid.isEmpty()) {
+                    // An engine that hangs would cost its time-out for each.
+                    return;
+                }
+                groups.put(container, groupOf(container, pid.getAsLong()));
             }
-            return group;
-        } catch (IOException | UncheckedIOException e) {
-            LOG.debug("looking for the control group of {}: {}", container, e.toString());
-            return null;
         }
+    }
+
+    /** Asks the process, because any user can make a group with the container's name. The process may be in a subgroup. */
+    private String groupOf(String container, long pid) {
+        String controller = root.endsWith("freezer") ? "(?:[^:]*,)?freezer(?:,[^:]*)?" : "";
+        Pattern line = Pattern.compile(
+                "(?m)^\\d+:" + controller + ":/(\\P{Cc}*?" + Pattern.quote(container) + "[\\w.]*)(?:/|$)");
+        try {
+            Matcher found = line.matcher(Files.readString(proc.resolve(pid + "/cgroup"), StandardCharsets.ISO_8859_1));
+            return found.find() && !found.group(1).startsWith("..")
+                    ? root.resolve(found.group(1)).toString()
+                    : "";
+        } catch (IOException e) {
+            LOG.debug("looking for the control group of {}: {}", container, e.toString());
+            return "";
+        }
+    }
+
+    @Override
+    public Map<String, String> groups(List<String> containers) {
+        return containers.stream()
+                .filter(this::exists)
+                .collect(Collectors.toMap(container -> container, container -> groups.getOrDefault(container, "")));
+    }
+
+    @Override
+    public void remember(Map<String, String> saved) {
+        groups.putAll(saved);
+    }
+
+    /** {@return the control group of a container; null if there is none} */
+    private @Nullable Path group(String container) {
+        String group = groups.getOrDefault(container, "");
+        return !group.isEmpty() && Files.isDirectory(Path.of(group)) ? Path.of(group) : null;
     }
 
     /** {@return the file that freezes a group} */

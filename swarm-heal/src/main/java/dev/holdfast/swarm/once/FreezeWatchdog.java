@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 final class FreezeWatchdog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FreezeWatchdog.class);
 
-    /** Each input line is {@code end} or {@code UNTIL CGROUP...}. UNTIL is in hundredths of a second since boot. */
+    /** Each input line is {@code end} or {@code UNTIL CGROUP...}, with tabs between the words. UNTIL is in hundredths of a second since boot. */
     static final String SCRIPT = """
             set -f
             trap '' HUP INT TERM PIPE
@@ -35,16 +35,16 @@ final class FreezeWatchdog implements AutoCloseable {
                 line+=$part
                 case $ended in
                   0) [[ $line == end ]] && exit
-                     words=($line) until=${words[0]} groups=("${words[@]:1}") line= ;;
+                     IFS=$'\\t' words=($line) until=${words[0]} groups=("${words[@]:1}") line= ;;
                   1) agent= ;;
                 esac
               else
                 sleep 0.2
               fi
-              read -r now rest </proc/uptime
+              IFS=' ' read -r now rest </proc/uptime
               if ((10#${now/./} >= until)); then
                 for group in "${groups[@]}"; do
-                  [[ -e $group/cgroup.freeze ]] && echo 1 >$group/cgroup.freeze || echo FROZEN >$group/freezer.state
+                  [[ -e $group/cgroup.freeze ]] && echo 1 >"$group/cgroup.freeze" || echo FROZEN >"$group/freezer.state"
                 done
                 groups=()
               fi
@@ -107,8 +107,8 @@ final class FreezeWatchdog implements AutoCloseable {
                         .start();
                 stdin = process.outputWriter(StandardCharsets.UTF_8);
             }
-            writeLine(
-                    untilMillis / 10 + groups.stream().map(group -> " " + group).collect(Collectors.joining()));
+            writeLine(untilMillis / 10
+                    + groups.stream().map(group -> "\t" + group).collect(Collectors.joining()));
         } catch (IOException e) {
             failed = true;
             LOG.warn("Cannot guard the tasks that must not run twice: {}", e.toString());

@@ -5,12 +5,15 @@ import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.once.OncePolicy;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.TaskAssignments;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.managers.ManagersStatus;
@@ -20,8 +23,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -70,7 +76,12 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
      * @param until the freeze deadline at the last clean shutdown; otherwise 0
      * @param manager whether the last answer came from this host's own engine
      */
-    private record Known(Set<String> services, List<TaskContainer> guarded, long until, boolean manager) {}
+    private record Known(
+            Set<String> services,
+            List<TaskContainer> guarded,
+            Map<String, String> groups,
+            long until,
+            boolean manager) {}
 
     /** The state of a task that must not run twice. */
     public enum State implements LabelledEnum {
@@ -82,6 +93,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     }
 
     private final OnceEngine engine;
+    private final OnceEngine idleEngine;
     private final Supplier<String> nodeId;
     private final Peers peers;
     private final StateFolder folder;
@@ -131,18 +143,14 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /**
      * Guards the tasks of this host.
      *
-     * @param nodeId this node's id in the Swarm; empty if there is none
      * @param peers the other agents, which a worker needs
      */
     public OnceKeeper(
-            OnceEngine engine,
-            Supplier<String> nodeId,
-            Peers peers,
-            PartitionTieBreaker tieBreaker,
-            StateFolder folder) {
+            OnceEngine engine, Supplier<World> world, Peers peers, PartitionTieBreaker tieBreaker, StateFolder folder) {
         this(
                 engine,
-                nodeId,
+                new IdleOnceEngine(engine, world),
+                () -> world.get().nodeId(),
                 peers,
                 tieBreaker,
                 folder,
@@ -153,6 +161,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** For simulations, with their own clock and freezer. */
     OnceKeeper(
             OnceEngine engine,
+            OnceEngine idleEngine,
             Supplier<String> nodeId,
             Peers peers,
             PartitionTieBreaker tieBreaker,
@@ -160,6 +169,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             HostUptime clock,
             Freezer freezer) {
         this.engine = engine;
+        this.idleEngine = idleEngine;
         this.nodeId = nodeId;
         this.peers = peers;
         this.tieBreaker = tieBreaker;
@@ -167,7 +177,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         this.clock = clock;
         this.freezer = freezer;
         this.saved = Objects.requireNonNullElse(
-                folder.loadOrNull(FILE, Known.class), new Known(Set.of(), List.of(), 0, false));
+                folder.loadOrNull(FILE, Known.class), new Known(Set.of(), List.of(), Map.of(), 0, false));
+        freezer.remember(saved.groups());
         this.running = saved.guarded();
         this.manager = saved.manager();
         this.answered = manager || !saved.guarded().isEmpty();
@@ -200,7 +211,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     }
 
     private synchronized boolean isInUse() {
-        return !status.isEmpty() || !policy.services().isEmpty();
+        return !status.isEmpty()
+                || !policy.services().isEmpty()
+                || !saved.guarded().isEmpty();
     }
 
     private void repeat(Runnable step, Supplier<Duration> pause) {
@@ -218,8 +231,21 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         }
     }
 
+    private OnceEngine engine() {
+        return isInUse() ? engine : idleEngine;
+    }
+
+    /** {@return the tasks here, whose cgroups the freezer then knows; null if the engine does not answer} */
+    private @Nullable List<TaskContainer> tasks() {
+        List<TaskContainer> seen = engine().tasks();
+        if (seen != null) {
+            freezer.locate(containers(seen), engine::pid);
+        }
+        return seen;
+    }
+
     void poll() {
-        List<TaskContainer> seen = engine.tasks();
+        List<TaskContainer> seen = tasks();
         // An engine that does not answer can't say what has ended.
         running = seen != null ? seen : running.stream().filter(this::exists).toList();
         String node = ownNode();
@@ -228,13 +254,13 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             return;
         }
         // A worker's engine takes a second to refuse, so it is asked only once.
-        List<Endpoint> managers = worker ? engine.managers() : List.of();
+        List<Endpoint> managers = worker ? engine().managers() : List.of();
         long askedAt = clock.sinceBoot().toMillis();
         TaskAssignments assignments = managers.isEmpty() ? askLeader(node, watchedServices()) : null;
         if (assignments != null) {
             manager = true;
         } else {
-            managers = worker ? managers : engine.managers();
+            managers = worker ? managers : engine().managers();
             leaderDistrusted &= managers.isEmpty();
             askedAt = managers.isEmpty() ? askedAt : clock.sinceBoot().toMillis();
             assignments = askOthers(node, managers);
@@ -267,11 +293,11 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private synchronized void handleSilence(long now, List<Endpoint> managers) {
         Long alone = agentsOf(managers).isEmpty() ? Objects.requireNonNullElse(aloneSince, now) : null;
         aloneSince = alone;
-        boolean stopped = alone != null && managers.stream().map(peers::agentAt).anyMatch(peers.left()::containsKey);
+        boolean stopped = alone != null && hostsOf(managers).anyMatch(host -> host.left() != null);
         boolean graceOver = alone != null && now - alone >= ALONE_MILLIS;
         boolean connected = alone != null && (isInUse() || answered) && engine.isConnected(managers);
         // The only manager may be rebooting. That ends the connection, but moves no task.
-        if (peers.isOff() || (stopped && (managers.size() == 1 || (graceOver && connected)))) {
+        if (peers.hosts().off() || (stopped && (managers.size() == 1 || (graceOver && connected)))) {
             answered = false;
         }
         boolean abandoned = !answered && !frozen.isEmpty();
@@ -290,7 +316,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     /** {@return the leader's answer, unless another leader may start the same tasks} Workers get no answer then either. */
     private @Nullable TaskAssignments askLeader(String node, Set<String> serviceIds) {
-        TaskAssignments assignments = engine.ask(node, serviceIds);
+        TaskAssignments assignments = engine().ask(node, serviceIds);
         boolean distrusted = assignments != null && tieBreaker.hasRival();
         leaderDistrusted = distrusted;
         return distrusted ? null : assignments;
@@ -331,7 +357,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     /** The engine starts assigned tasks even without a leader. {@link #poll} is too slow then: it waits seconds for an answer. */
     void guardNewContainers() {
-        List<TaskContainer> seen = isCutOff() && isInUse() && !nodeId.get().isEmpty() ? engine.tasks() : null;
+        List<TaskContainer> seen = isCutOff() && isInUse() && !nodeId.get().isEmpty() ? tasks() : null;
         synchronized (this) {
             if (seen != null && isCutOff() && !closed) {
                 freezer.freezeAt(policy.deadline(seen), containers(policy.guarded(seen)));
@@ -386,7 +412,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         unfreezable.retainAll(unfreezableNow);
         updateStatus(step.guarded().stream().map(this::describe).toList());
         unfreezable = unfreezableNow;
-        return new Known(policy.services(), guarded, 0, manager);
+        return new Known(policy.services(), guarded, freezer.groups(containers(guarded)), 0, manager);
     }
 
     private static List<String> containers(List<TaskContainer> tasks) {
@@ -449,14 +475,16 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     /** {@return the agents on these managers that were ever heard and not stopped on purpose, the latest first} */
     private List<AgentReport> agentsOf(List<Endpoint> managers) {
-        long now = System.nanoTime();
-        Set<String> agents = managers.stream().map(peers::agentAt).collect(Collectors.toCollection(HashSet::new));
-        agents.removeAll(peers.left().keySet());
-        return peers.heard().stream()
-                .sorted(Comparator.comparingLong(heard -> now - heard.atNanos()))
-                .map(Peers.Heard::report)
-                .filter(report -> agents.contains(report.agent()))
+        return hostsOf(managers)
+                .filter(host -> host.left() == null)
+                .sorted(Comparator.comparing(Hosts.Host::heard).reversed())
+                .map(Hosts.Host::report)
                 .toList();
+    }
+
+    private Stream<Hosts.Host> hostsOf(List<Endpoint> managers) {
+        Hosts hosts = peers.hosts();
+        return managers.stream().map(hosts::agentAt).distinct().flatMap(agent -> hosts.named(agent).stream());
     }
 
     @Override
@@ -495,7 +523,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             freezer.close();
         }
         if (!saved.guarded().isEmpty()) {
-            save(new Known(saved.services(), saved.guarded(), policy.until(), manager));
+            save(new Known(saved.services(), saved.guarded(), saved.groups(), policy.until(), manager));
         }
         if (!status.isEmpty()) {
             LOG.warn("Swarm: nobody guards the tasks that must not run twice until the agent is back");
@@ -504,6 +532,16 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     /** Freezes containers by id. */
     interface Freezer extends AutoCloseable {
+
+        /** Finds the cgroups of new containers, by their processes. Only this method may be called beside others. */
+        default void locate(List<String> containers, Function<String, OptionalLong> pids) {}
+
+        /** {@return their cgroups} An agent that starts while the engine hangs must {@link #remember} them. */
+        default Map<String, String> groups(List<String> containers) {
+            return Map.of();
+        }
+
+        default void remember(Map<String, String> groups) {}
 
         /** {@return whether this process may freeze a container; usually not if it runs in one} */
         boolean canFreeze(String container);

@@ -8,7 +8,9 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -31,16 +33,55 @@ class CgroupFreezerTest {
     @BeforeEach
     void makeGroups() throws IOException {
         first = Files.createDirectories(root.resolve("docker/" + FIRST)).resolve("freezer.state");
-        second = Files.createDirectories(root.resolve("system.slice/docker-" + SECOND + ".scope"))
+        second = Files.createDirectories(root.resolve("my containers.slice/docker-" + SECOND + ".scope"))
                 .resolve("cgroup.freeze");
         Files.writeString(first, "THAWED\n");
         Files.writeString(second, "0\n");
+        Files.writeString(
+                Files.createDirectories(root.resolve("proc/11")).resolve("cgroup"),
+                "1:cpu:/\n0::/docker/" + FIRST + "\n");
+        Files.writeString(
+                Files.createDirectories(root.resolve("proc/12")).resolve("cgroup"),
+                "0::/my containers.slice/docker-" + SECOND + ".scope/init.scope\n");
         freezer = freezer(FreezeWatchdog.SCRIPT);
     }
 
     /** Process 1 can't be killed. */
     private CgroupFreezer freezer(String script) {
-        return new CgroupFreezer(root, new FreezeWatchdog(root.toString(), script), pid -> pid != 1);
+        CgroupFreezer made = new CgroupFreezer(
+                root, root.resolve("proc"), new FreezeWatchdog(root.toString(), script), pid -> pid != 1);
+        made.locate(List.of(FIRST, SECOND, "unknown"), container -> OptionalLong.of(container.equals(FIRST) ? 11 : 12));
+        return made;
+    }
+
+    @Test
+    void aGroupThatAUserHasNamedLikeTheContainerIsLeftAlone() throws IOException {
+        Path victim =
+                Files.writeString(Files.createDirectories(root.resolve("sshd")).resolve("cgroup.freeze"), "0");
+        List<Path> others = new ArrayList<>(List.of(victim));
+        for (String name :
+                List.of("a/" + FIRST, "z/" + FIRST, "user/x " + victim.getParent() + " " + FIRST, "user/unknown")) {
+            others.add(Files.writeString(
+                    Files.createDirectories(root.resolve(name)).resolve("cgroup.freeze"), "0"));
+        }
+        try (CgroupFreezer later = freezer(FreezeWatchdog.SCRIPT)) {
+            assertThat(later.canFreeze("unknown")).isFalse();
+            later.freezeAt(0, List.of("unknown", FIRST));
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(30))
+                    .untilAsserted(() -> assertThat(first).hasContent("FROZEN"));
+        }
+        assertThat(others).allSatisfy(file -> assertThat(file).hasContent("0"));
+    }
+
+    @Test
+    void anAgentThatStartsWhileTheEngineHangsKnowsTheGroups() {
+        try (CgroupFreezer next = new CgroupFreezer(root, root, new FreezeWatchdog("next", ""), _ -> true)) {
+            next.remember(freezer.groups(List.of(FIRST)));
+            next.locate(List.of(FIRST, SECOND), _ -> OptionalLong.empty());
+            assertThat(next.canFreeze(FIRST)).isTrue();
+            assertThat(next.canFreeze(SECOND)).isFalse();
+        }
     }
 
     @AfterEach
@@ -71,7 +112,7 @@ class CgroupFreezerTest {
     void aWordThatArrivesInTwoPiecesIsOneWord() throws IOException {
         Process guard = new ProcessBuilder("bash", "-c", FreezeWatchdog.SCRIPT).start();
         try (Writer lines = guard.outputWriter()) {
-            String word = (now() + 60_000) / 10 + " " + second.getParent() + "\n";
+            String word = (now() + 60_000) / 10 + "\t" + second.getParent() + "\n";
             lines.write(word.substring(0, 1));
             lines.flush();
             // Longer than the guard waits for a line.

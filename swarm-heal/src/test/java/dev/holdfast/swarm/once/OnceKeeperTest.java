@@ -3,6 +3,7 @@ package dev.holdfast.swarm.once;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.MemoryFiles;
+import dev.holdfast.swarm.Swarms;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -13,14 +14,16 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.peer.TaskAssignments;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.once.OnceKeeper.Freezer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +63,7 @@ class OnceKeeperTest {
 
     private OnceKeeper keeper() {
         return new OnceKeeper(
+                new Worker(),
                 new Worker(),
                 () -> "worker",
                 new Managers(),
@@ -504,30 +508,28 @@ class OnceKeeperTest {
         public List<Endpoint> managers() {
             return isManager
                     ? List.of()
-                    : raftMembers.stream().map(name -> new Endpoint(name, 2377)).toList();
+                    : raftMembers.stream()
+                            .map(name -> new Endpoint(name.replace("m", "10.0.0."), 2377))
+                            .toList();
         }
     }
 
     private final class Managers implements Peers {
         @Override
-        public int configured() {
-            return 3;
+        public Hosts hosts() {
+            return new Hosts(
+                    channelOff,
+                    3,
+                    channelOff || channelOpens
+                            ? List.of()
+                            : List.of(host("liar", "m1"), host("m1", "m1"), host("m2", "m2")),
+                    Set.of("liar", "m1", "m2"),
+                    Map.of(Swarms.ip("10.0.0.1"), "m1", Swarms.ip("10.0.0.2"), "m2"));
         }
 
-        @Override
-        public boolean isOff() {
-            return channelOff;
-        }
-
-        @Override
-        public List<Heard> heard() {
-            return channelOff || channelOpens
-                    ? List.of()
-                    : List.of(heard("liar", "m1"), heard("m1", "m1"), heard("m2", "m2"));
-        }
-
-        private static Heard heard(String name, String node) {
-            return new Heard(
+        private Hosts.Host host(String name, String node) {
+            Moment at = new Moment(0, Instant.EPOCH);
+            Hosts.Host host = Hosts.Host.of(
                     new AgentReport(
                             name,
                             false,
@@ -541,17 +543,8 @@ class OnceKeeperTest {
                             false,
                             null,
                             null),
-                    0);
-        }
-
-        @Override
-        public String agentAt(Endpoint manager) {
-            return manager.host();
-        }
-
-        @Override
-        public Map<String, Long> left() {
-            return left.stream().collect(Collectors.toMap(name -> name, _ -> 0L));
+                    at);
+            return left.contains(name) ? host.leaves(at) : host;
         }
 
         @Override

@@ -293,6 +293,7 @@ final class OnceWorld {
                 guards.add(freezer);
                 agent = new OnceKeeper(
                         this,
+                        this,
                         () -> "",
                         NoPeers.NONE,
                         PartitionTieBreakerTest.idle(folder),

@@ -1,11 +1,10 @@
 package dev.holdfast.swarm.peer;
 
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.world.Hosts;
 import java.time.Duration;
-import java.util.List;
 
 /** There is no channel: nobody can be asked. */
 public class NoPeers implements Peers {
@@ -14,18 +13,8 @@ public class NoPeers implements Peers {
     protected NoPeers() {}
 
     @Override
-    public int configured() {
-        return 0;
-    }
-
-    @Override
-    public List<Heard> heard() {
-        return List.of();
-    }
-
-    @Override
-    public String agentAt(Endpoint manager) {
-        return "";
+    public Hosts hosts() {
+        return Hosts.NONE;
     }
 
     @Override

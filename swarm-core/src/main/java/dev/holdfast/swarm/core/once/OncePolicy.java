@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.once;
+package dev.holdfast.swarm.core.once;
 
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.peer.TaskAssignments;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * outage the agent may reconnect before the engine does. Then the leader can mark the node as lost at any time, and
  * only Swarm's restart delay is left.
  */
-final class OncePolicy {
+public final class OncePolicy {
 
     /** Covers network delay, heartbeat jitter and the time to freeze. */
     private static final long MARGIN_MILLIS = 3_000;
@@ -60,7 +60,7 @@ final class OncePolicy {
      * @param services ids of services known to have the label
      * @param until the saved freeze deadline; 0 if unknown
      */
-    OncePolicy(Set<String> services, long until, long now) {
+    public OncePolicy(Set<String> services, long until, long now) {
         this.services = services;
         // The host may have booted since.
         this.until = Math.min(until, now + MAX_LEASE_MILLIS);
@@ -76,7 +76,7 @@ final class OncePolicy {
      * @param end tasks to kill: replaced ones, and frozen ones that are no longer wanted. A task that is shutting down,
      *     as in an update, gets the time that Swarm waits for it
      */
-    record Step(long until, List<TaskContainer> guarded, List<TaskContainer> thaw, List<TaskContainer> end) {}
+    public record Step(long until, List<TaskContainer> guarded, List<TaskContainer> thaw, List<TaskContainer> end) {}
 
     /**
      * Processes one answer of the leader.
@@ -86,7 +86,7 @@ final class OncePolicy {
      * @param running all tasks of this host
      * @param frozen whether one is frozen, and nobody paused it
      */
-    Step next(
+    public Step next(
             long askedAt,
             @Nullable TaskAssignments assignments,
             List<TaskContainer> running,
@@ -142,26 +142,26 @@ final class OncePolicy {
     }
 
     /** Lets the tasks run at least until then, unless the leader says otherwise. */
-    void allowUntil(long millis) {
+    public void allowUntil(long millis) {
         until = Math.max(until, millis);
     }
 
     /** {@return the tasks that must not run twice} */
-    List<TaskContainer> guarded(List<TaskContainer> running) {
+    public List<TaskContainer> guarded(List<TaskContainer> running) {
         return running.stream()
                 .filter(task -> task.labelled() || services.contains(task.serviceId()))
                 .toList();
     }
 
     /** {@return when to freeze the guarded tasks} No later than any kill deadline, in case the agent dies first. */
-    long deadline(List<TaskContainer> running) {
+    public long deadline(List<TaskContainer> running) {
         return guarded(running).stream()
                 .mapToLong(task -> killDeadlines.getOrDefault(task.taskId(), Long.MAX_VALUE))
                 .reduce(until, Math::min);
     }
 
     /** {@return when the last answered request was sent} */
-    long lastAnsweredAt() {
+    public long lastAnsweredAt() {
         return lastAnsweredAt;
     }
 
@@ -177,12 +177,12 @@ final class OncePolicy {
     }
 
     /** {@return the current freeze deadline} */
-    long until() {
+    public long until() {
         return until;
     }
 
     /** {@return ids of the services that have the label, as last heard} */
-    Set<String> services() {
+    public Set<String> services() {
         return services;
     }
 }
