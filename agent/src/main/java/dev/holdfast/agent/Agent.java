@@ -1,11 +1,15 @@
 package dev.holdfast.agent;
 
-import static dev.holdfast.agent.VrrpEngineApi.await;
+import static dev.holdfast.agent.vrrp.VrrpEngineApi.await;
 
-import dev.holdfast.agent.cli.Cli.ConfigSupplier;
 import dev.holdfast.agent.cli.Cli.RunFailure;
+import dev.holdfast.agent.cluster.ClusterHost;
+import dev.holdfast.agent.cluster.PeerChannelWiring;
+import dev.holdfast.agent.commands.ControlCommands;
 import dev.holdfast.agent.config.ConfigHostChecks;
 import dev.holdfast.agent.config.ConfigHostChecks.Host;
+import dev.holdfast.agent.config.ConfigSupplier;
+import dev.holdfast.agent.config.ConfigWatch;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.LoadedConfig;
@@ -15,6 +19,8 @@ import dev.holdfast.agent.control.FolderLock;
 import dev.holdfast.agent.control.RunDir;
 import dev.holdfast.agent.control.StateFile;
 import dev.holdfast.agent.doctor.FirewallProbes;
+import dev.holdfast.agent.heal.HealEventForwarder;
+import dev.holdfast.agent.heal.SwarmSupervisor;
 import dev.holdfast.agent.http.HttpApi;
 import dev.holdfast.agent.http.ServerSentEvents;
 import dev.holdfast.agent.log.LogRateLimiter;
@@ -28,6 +34,13 @@ import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.status.Timeline;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.track.Trackers;
+import dev.holdfast.agent.views.HttpPages;
+import dev.holdfast.agent.views.StatusPageFeed;
+import dev.holdfast.agent.views.StatusViews;
+import dev.holdfast.agent.vrrp.MasterStateTracker;
+import dev.holdfast.agent.vrrp.PriorityLog;
+import dev.holdfast.agent.vrrp.TransitionLog;
+import dev.holdfast.agent.vrrp.VrrpEngineApi;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
@@ -48,11 +61,9 @@ import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
-import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -445,16 +456,9 @@ public final class Agent {
                 .flatMap(status -> status.instances().stream())
                 .map(AgentStatus.Instance::vrrp)
                 .flatMap(vrrp -> vrrp.rival().stream()
-                        .map(rival -> onLink(rival, vrrp.spec().interfaceName())))
+                        .map(rival -> ClusterHost.onLink(rival, vrrp.spec().interfaceName())))
                 .distinct()
                 .toList();
-    }
-
-    static InetAddress onLink(IpAddress address, String interfaceName) {
-        InetAddress plain = address.toInetAddress();
-        return plain instanceof Inet6Address && plain.isLinkLocalAddress()
-                ? InetAddress.ofLiteral(address + "%" + interfaceName)
-                : plain;
     }
 
     private PeerReply answer(String from, PeerRequest request) {

@@ -1,7 +1,9 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.agent.cli.Cli.ConfigSupplier;
 import dev.holdfast.agent.cli.Cli.RunFailure;
+import dev.holdfast.agent.config.ConfigSupplier;
+import dev.holdfast.agent.jvm.HeapTrimmer;
+import dev.holdfast.agent.jvm.StartCache;
 import dev.holdfast.agent.systemd.SystemdNotifier;
 import dev.holdfast.agent.systemd.SystemdStatusLine;
 import dev.holdfast.agent.systemd.SystemdWatchdog;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.config.ConfigSupplier;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.agent.status.HoldfastVersion;
@@ -238,16 +238,5 @@ public final class Cli {
         root.addSubcommand("help", CommonOptions.command("help", "Prints this text."));
         root.addSubcommand("version", CommonOptions.command("version", "Prints the version."));
         return root;
-    }
-
-    /** Reads the configuration at the start and at each reload. */
-    @FunctionalInterface
-    public interface ConfigSupplier {
-        /**
-         * Reads the file as it is now.
-         *
-         * @throws ConfigException with every fault if it can't be used
-         */
-        LoadedConfig load() throws ConfigException;
     }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.cli.Cli.ConfigSupplier;
 import dev.holdfast.agent.config.ConfigLoader;
+import dev.holdfast.agent.config.ConfigSupplier;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;

@@ -2,7 +2,7 @@ package dev.holdfast.agent.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.cli.Cli.ConfigSupplier;
+import dev.holdfast.agent.config.ConfigSupplier;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import java.io.IOException;

@@ -1,0 +1,176 @@
+package dev.holdfast.agent.cluster;
+
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.SharedSettings;
+import dev.holdfast.agent.peers.ClusterAdverts;
+import dev.holdfast.agent.peers.Membership;
+import dev.holdfast.agent.peers.PeerMessenger;
+import dev.holdfast.agent.vrrp.VrrpEngineApi;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.peer.PinnedAgentKeys;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.vrrp.engine.advert.NetworkScan;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connects the member list to this host's VRRP engine and configuration. */
+public final class ClusterHost implements PeerMessenger.ThisHost {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterHost.class);
+    private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(5);
+
+    private final VrrpEngineApi engine;
+    private final Supplier<Path> file;
+    private final Supplier<Optional<Reconciler>> healer;
+    private final PinnedAgentKeys keys;
+    private final Membership membership;
+    private HoldfastConfig config;
+    private MemberList followed = MemberList.EMPTY;
+    private @Nullable EngineSpec running;
+
+    /** @param file the configuration file */
+    public ClusterHost(
+            VrrpEngineApi engine,
+            HoldfastConfig config,
+            Supplier<Path> file,
+            Supplier<Optional<Reconciler>> healer,
+            Path stateDir) {
+        this.engine = engine;
+        this.config = config;
+        this.file = file;
+        this.healer = healer;
+        this.keys = new PinnedAgentKeys(stateDir.resolve("agent-keys"));
+        this.membership = new Membership(() -> StateFolder.in(stateDir), keys);
+    }
+
+    public PinnedAgentKeys keys() {
+        return keys;
+    }
+
+    public Membership membership() {
+        return membership;
+    }
+
+    /** Gives the engine a configuration, completed from the secret and the member list. */
+    public synchronized void apply(HoldfastConfig next, Duration timeout) {
+        MemberList list = next.peers().isOn() ? membership.listFor(next.peers().secrets()) : MemberList.EMPTY;
+        EngineSpec spec = next.peers().isOn()
+                ? ClusterAdverts.engineSpec(next, list)
+                : next.vrrp().engineSpec();
+        VrrpEngineApi.await(engine.apply(spec, next.vrrp().trackedInstances()), timeout);
+        config = next;
+        followed = list;
+        running = spec;
+    }
+
+    /** After this, a change of members no longer reaches the engine. */
+    public synchronized void stop() {
+        running = null;
+    }
+
+    @Override
+    public synchronized Member.Details follow(MemberList list) {
+        List<InterfaceInfo> cards = List.of();
+        try {
+            if (running != null
+                    && config.peers().isOn()
+                    && !list.equals(followed)
+                    && !ClusterAdverts.engineSpec(config, list).equals(running)) {
+                apply(config, ENGINE_TIMEOUT);
+            }
+            followed = list;
+            cards = NetworkScan.networkCards();
+        } catch (EngineException | IllegalArgumentException e) {
+            LOG.warn("Peers: the adverts can't follow the list of members: {}", e.getMessage());
+        }
+        List<InetAddress> more = new ArrayList<>();
+        healer.get()
+                .map(loop -> loop.world().engine().snapshot())
+                .map(seen -> Endpoint.parse(seen.nodeAddress(), Endpoint.SWARM_PORT))
+                .map(Endpoint::address)
+                .ifPresent(more::add);
+        // While an interface or Docker is down, the others must go on trying the addresses that they know.
+        Set<IpAddress> local = cards.stream()
+                .flatMap(card -> card.addresses().stream())
+                .map(VipAddress::address)
+                .collect(Collectors.toSet());
+        boolean complete = hasAddresses(cards);
+        list.entry(config.node()).stream()
+                .flatMap(own -> own.details().addresses().stream())
+                .map(IpAddress::parse)
+                .filter(address -> !complete || local.contains(address))
+                .forEach(address -> more.add(address.toInetAddress()));
+        return ClusterAdverts.describe(
+                config, cards, more, ClusterAdverts.signing(config.peers(), followed) != MemberList.Signing.OFF);
+    }
+
+    private boolean hasAddresses(List<InterfaceInfo> cards) {
+        return config.vrrp().specs().stream()
+                .allMatch(spec -> cards.stream()
+                        .filter(card -> card.carrier() && card.name().equals(spec.interfaceName()))
+                        .flatMap(card -> card.addresses().stream())
+                        .anyMatch(own -> own.address().family() == spec.family()));
+    }
+
+    @Override
+    public Set<InetAddress> masters() {
+        return heard(instance -> instance.masterAddress().filter(_ -> instance.state() == VrrpState.BACKUP));
+    }
+
+    @Override
+    public synchronized Set<InetAddress> signers() {
+        Set<String> withOwnKeys = config.vrrp().specs().stream()
+                .filter(spec -> spec.hmac().isPresent())
+                .map(InstanceSpec::name)
+                .collect(Collectors.toSet());
+        return heard(instance -> instance.lastSigner()
+                .filter(_ -> !withOwnKeys.contains(instance.spec().name())));
+    }
+
+    private Set<InetAddress> heard(Function<InstanceStatus, Optional<IpAddress>> sender) {
+        try {
+            return VrrpEngineApi.await(engine.status(), ENGINE_TIMEOUT).stream()
+                    .flatMap(instance -> sender.apply(instance).stream()
+                            .map(host -> onLink(host, instance.spec().interfaceName())))
+                    .collect(Collectors.toSet());
+        } catch (EngineException | IllegalArgumentException e) {
+            // The engine stops, or the interface has just gone. The channel must go on.
+            return Set.of();
+        }
+    }
+
+    @Override
+    public SharedSettings settings() throws ConfigException {
+        return SharedSettings.read(file.get());
+    }
+
+    public static InetAddress onLink(IpAddress address, String interfaceName) {
+        InetAddress plain = address.toInetAddress();
+        return plain instanceof Inet6Address && plain.isLinkLocalAddress()
+                ? InetAddress.ofLiteral(address + "%" + interfaceName)
+                : plain;
+    }
+}

@@ -1,0 +1,127 @@
+package dev.holdfast.agent.cluster;
+
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.InstanceConfig;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.peers.ClusterAdverts;
+import dev.holdfast.agent.peers.Membership;
+import dev.holdfast.agent.peers.PeerMessenger;
+import dev.holdfast.agent.peers.PeerRequestRouter;
+import dev.holdfast.agent.peers.SwarmAddresses;
+import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.swarm.api.PeerRequestHandler;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.gate.OwnReport;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Connects the channel between agents to this agent's state and configuration. */
+public final class PeerChannelWiring implements AutoCloseable {
+    private final SwarmAddresses nodes = new SwarmAddresses();
+    private final BooleanSupplier master;
+    private final Supplier<Optional<Reconciler>> healer;
+    private final PeerMessenger messenger;
+    private final Membership membership;
+    private volatile String node = "";
+
+    /**
+     * Closed until the first {@link #apply}.
+     *
+     * @param master whether this host is MASTER of anything
+     * @param healer empty while the Swarm is not watched
+     * @param managers answers requests about the managers of the Swarm, for the status and for test packets
+     * @param host has the member list and the agents' keys
+     */
+    public PeerChannelWiring(
+            BooleanSupplier master,
+            Supplier<Optional<Reconciler>> healer,
+            PeerRequestHandler managers,
+            ClusterHost host) {
+        this.membership = host.membership();
+        this.master = master;
+        this.healer = healer;
+        // An agent that does not watch the Swarm can't make promises.
+        PeerRequestHandler healing = (from, request) -> healer.get()
+                .<PeerRequestHandler>map(loop -> loop::answer)
+                .orElse((_, _) -> new PeerReply.Refused(Reason.DISABLED.label(), Reason.DISABLED.text()))
+                .answer(from, request);
+        this.messenger = new PeerMessenger(
+                new PeerRequestRouter(
+                        this::report, () -> SwarmAddresses.managers(world()), new TcpManagerProbe(), healing, managers),
+                this::report,
+                LocalAddresses.ofThisHost()::current,
+                () -> nodes.of(world()),
+                host.keys(),
+                membership,
+                host);
+    }
+
+    /** Applies the configuration to the channel. */
+    public void apply(HoldfastConfig config) {
+        node = config.node();
+        List<InstanceSpec> specs =
+                config.vrrp().instances().stream().map(InstanceConfig::spec).toList();
+        messenger.apply(config.node(), config.peers(), unicastPeers(specs), ClusterAdverts.virtualAddresses(specs));
+    }
+
+    /** The other agents, for healing. */
+    public Peers peers() {
+        return messenger;
+    }
+
+    /** Reports a requested hand-over; see {@link PeerMessenger#announceHandOver}. */
+    public void announceHandOver() {
+        messenger.announceHandOver();
+    }
+
+    public PeersStatus peersStatus() {
+        return messenger.status();
+    }
+
+    private Optional<World> world() {
+        return healer.get().map(Reconciler::world);
+    }
+
+    private AgentReport report() {
+        return world().map(world -> OwnReport.of(node, world))
+                .orElseGet(() -> OwnReport.withoutSwarm(node, master.getAsBoolean()));
+    }
+
+    private static List<InetAddress> unicastPeers(List<InstanceSpec> specs) {
+        return specs.stream()
+                .map(InstanceSpec::transport)
+                .filter(Transport.Unicast.class::isInstance)
+                .flatMap(transport -> ((Transport.Unicast) transport).peers().stream())
+                .map(Transport.Peer::address)
+                .map(IpAddress::toInetAddress)
+                .distinct()
+                .toList();
+    }
+
+    /** The member list, for the commands that change it. */
+    public Membership membership() throws ControlException {
+        if (messenger.isOff()) {
+            throw new ControlException(
+                    "no-secret: this host has no list of members; run holdfast token on one host, and holdfast join on the others");
+        }
+        return membership;
+    }
+
+    @Override
+    public void close() {
+        messenger.close();
+    }
+}

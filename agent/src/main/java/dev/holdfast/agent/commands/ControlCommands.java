@@ -1,0 +1,117 @@
+package dev.holdfast.agent.commands;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.cluster.PeerChannelWiring;
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.ReloadResult;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.control.ControlServer;
+import dev.holdfast.agent.doctor.FirewallProbes;
+import dev.holdfast.agent.heal.SwarmSupervisor;
+import dev.holdfast.agent.track.LatestSwarmSnapshot;
+import dev.holdfast.agent.views.StatusViews;
+import dev.holdfast.agent.vrrp.VrrpEngineApi;
+import dev.holdfast.agent.whatif.WhatIf;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.docker.DockerPlacements;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** The commands of the control socket, and what the agent does for each. */
+public final class ControlCommands {
+    private ControlCommands() {}
+
+    /** {@return the handlers by command name} */
+    public static Map<String, ControlServer.Handler> handlers(
+            StatusViews views,
+            Supplier<HoldfastConfig> config,
+            VrrpEngineApi engine,
+            SwarmSupervisor swarm,
+            LatestSwarmSnapshot swarmPolls,
+            PeerChannelWiring peers,
+            FirewallProbes probes,
+            Supplier<ReloadResult> reload) {
+        Map<String, ControlServer.Handler> commands =
+                new HashMap<>(new HealCommandHandler(swarm::healer, swarm::managers).handlers());
+        commands.put("status", _ -> required(views.own()));
+        commands.put("status-all", _ -> required(views.all()));
+        commands.put("test", _ -> {
+            ObjectNode result = TestCommandHandler.run(
+                    () -> views.all().orElseGet(JsonNodeFactory.instance::objectNode),
+                    swarmPolls.latest(),
+                    swarm.client().orElse(null),
+                    peers.peers(),
+                    swarm.healer().orElse(null));
+            if (!result.path("whole").asBoolean()) {
+                // Otherwise the status and the metrics would show the fault only after the next routine check.
+                swarm.healer()
+                        .ifPresent(loop -> loop.tell(new Observation.Requested("", new PeerRequest.CheckServices())));
+            }
+            return result;
+        });
+        commands.put("probe", _ -> probes.measure(required(views.all()), peers.peers()));
+        commands.put("whatif", request -> whatIf(request.path("lose").asText(), views, config.get(), swarm));
+        commands.put("handover", new HandoverHandler(engine::handOver, peers::announceHandOver)::handle);
+        commands.put(
+                "forget",
+                request -> JsonNodeFactory.instance
+                        .objectNode()
+                        .put(
+                                "confirmed",
+                                peers.membership()
+                                        .forget(
+                                                request.path("host").asText(),
+                                                config.get().vrrp().nodes(),
+                                                request.path("force").asBoolean()))
+                        .put("fixed", !config.get().peers().agents().isEmpty()));
+        commands.put("sign", _ -> {
+            if (config.get().peers().signAdverts() == HoldfastConfig.SignAdverts.NEVER) {
+                throw new ControlException("the configuration says peers.sign-adverts = never");
+            }
+            peers.membership().sign();
+            return JsonNodeFactory.instance.objectNode();
+        });
+        commands.put("reload", _ -> toJson(reload.get()));
+        return commands;
+    }
+
+    private static ObjectNode toJson(ReloadResult result) {
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        result.faults().forEach(json.putArray("faults")::add);
+        result.warnings().stream().map(ConfigWarning::message).forEach(json.putArray("warnings")::add);
+        return json;
+    }
+
+    private static ObjectNode required(Optional<ObjectNode> status) throws ControlException {
+        return status.orElseThrow(() -> new ControlException("the agent's event loop does not answer"));
+    }
+
+    private static ObjectNode whatIf(String lost, StatusViews views, HoldfastConfig config, SwarmSupervisor swarm)
+            throws ControlException, InterruptedException {
+        if (!config.peers().isOn()) {
+            throw new ControlException(
+                    "a forecast needs the other agents, and this one has no secret; see: holdfast status");
+        }
+        Placements placements = swarm.status()
+                                .filter(seen -> seen.state() == SwarmState.HAS_LEADER)
+                                .isPresent()
+                        && swarm.client().map(DockerPlacements::read).orElse(null)
+                                instanceof ApiReply.Ok<Placements>(Placements read)
+                ? read
+                : null;
+        try {
+            return WhatIf.forecast(List.of(lost.split(",", -1)), required(views.all()), placements);
+        } catch (IllegalArgumentException e) {
+            throw new ControlException(String.valueOf(e.getMessage()));
+        }
+    }
+}

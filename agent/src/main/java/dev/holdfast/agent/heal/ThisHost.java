@@ -1,0 +1,99 @@
+package dev.holdfast.agent.heal;
+
+import dev.holdfast.agent.config.Command;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.agent.script.ScriptResult;
+import dev.holdfast.agent.script.ScriptRunner;
+import dev.holdfast.swarm.api.HostGateway;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
+import dev.holdfast.vrrp.engine.netlink.TcpConnections;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The kernel and the commands of this host, for healing. */
+public final class ThisHost implements HostGateway {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ThisHost.class);
+
+    /** A restarting Docker engine waits up to 10 s for each container, in parallel. */
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
+
+    @Override
+    public ApiReply<String> restartEngine(List<String> command) {
+        AtomicReference<ScriptResult> result =
+                new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, List.of("interrupted")));
+        try {
+            ScriptRunner.run(
+                    new Command(command),
+                    Optional.empty(),
+                    ScriptWritePolicy.GROUP,
+                    false,
+                    COMMAND_TIMEOUT,
+                    result::set);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        ScriptResult outcome = result.get();
+        boolean ran = !(outcome instanceof ScriptResult.NotStarted || outcome instanceof ScriptResult.Unsafe);
+        return outcome.success()
+                ? new ApiReply.Ok<>(command + " succeeded")
+                : new ApiReply.Failed<>(
+                        ran ? ConnectionFault.NO_ANSWER : ConnectionFault.NOT_RUNNING,
+                        command + ": " + outcome.explain());
+    }
+
+    @Override
+    public boolean isStalled(Endpoint manager) {
+        InetAddress address = manager.address();
+        try {
+            return address != null && TcpConnections.stalledTo(new InetSocketAddress(address, manager.port()));
+        } catch (SystemCallException e) {
+            LOG.debug("Swarm: {}", e.getMessage());
+            return false;
+        }
+    }
+
+    @Override
+    public ApiReply<String> reset(Endpoint manager) {
+        try {
+            return new ApiReply.Ok<>("connections reset: "
+                    + TcpConnections.resetStalledTo(new InetSocketAddress(manager.host(), manager.port())));
+        } catch (SystemCallException e) {
+            return new ApiReply.Failed<>(
+                    ConnectionFault.NO_ANSWER, e.getMessage() + "; TCP tries again within two minutes");
+        }
+    }
+
+    @Override
+    public Map<Integer, String> linksDown() {
+        Map<Integer, String> down = new HashMap<>();
+        NetlinkClient.once(kernel -> kernel.links(link -> {
+            if (!link.isUp()) {
+                down.put(link.index(), link.name());
+            }
+        }));
+        return down;
+    }
+
+    @Override
+    public ApiReply<String> removeLink(int index) {
+        return NetlinkClient.once(kernel -> {
+            int result = kernel.removeLink(index);
+            return result == 0
+                    ? new ApiReply.Ok<>("deleted")
+                    : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, kernel.describe(result));
+        });
+    }
+}

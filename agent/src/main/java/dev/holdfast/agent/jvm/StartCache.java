@@ -1,0 +1,28 @@
+package dev.holdfast.agent.jvm;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * The AOT cache next to the jars. The JVM only uses it if the jars have their original sizes and modification times,
+ * and gives no clear message otherwise.
+ */
+public final class StartCache {
+    private StartCache() {}
+
+    /**
+     * Returns a warning if the cache exists but the JVM does not use it.
+     *
+     * @param lib the folder of the jars
+     * @param vmInfo the system property {@code java.vm.info}
+     */
+    public static Optional<String> warningIfUnused(Path lib, String vmInfo) {
+        if (vmInfo.contains("sharing") || !Files.exists(lib.resolve("holdfast.aot"))) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "starts are slower than they could be: the files in " + lib
+                        + " have lost their original modification times; keep the times when you copy them (cp -a, rsync -a, tar)");
+    }
+}
