@@ -9,6 +9,10 @@ soak_summary=()
 soak_failures=()
 
 soak() {
+  if [ "${1:-}" = shop ]; then
+    soak_shop "${@:2}"
+    return
+  fi
   local part=vrrp minutes=10 engine='' seed=$((RANDOM * 32768 * 32768 + RANDOM * 32768 + RANDOM))
   while [ $# -gt 0 ]; do
     case $1 in
@@ -25,7 +29,7 @@ soak() {
         esac
         ;;
       *)
-        say "dev: soak knows vrrp, fuzz, simulation, faults, keepalived, attack, swarm, ingress, arm64, release, --minutes N, --seed N and --engine RELEASE, not '$1'"
+        say "dev: soak knows vrrp, fuzz, simulation, faults, keepalived, attack, swarm, shop, ingress, arm64, release, --minutes N, --seed N and --engine RELEASE, not '$1'"
         exit 2
         ;;
     esac
@@ -136,6 +140,7 @@ soak_schedules() {
 soak_faults() {
   local end=$((SECONDS + $1 * 60)) rounds=0 ran log status
   release_tools
+  unpack_shop
   say "dev: building Holdfast"
   build
   while [ $rounds -eq 0 ] || [ $SECONDS -lt $end ]; do
@@ -198,6 +203,16 @@ soak_swarm() {
     soak_note $status "swarm, round $rounds: $ran" "$log" \
       "mvn test -pl lab -am -Dgroups=swarm-matrix -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.engine.root=$engine_root"
   done
+}
+
+# It has options and a summary of its own.
+soak_shop() {
+  setup lab
+  unpack_shop
+  say "dev: building Holdfast"
+  build
+  maven -q -Dmaven.test.skip package -pl lab -am
+  lab_main dev.holdfast.lab.shop.ShopSoak "$@"
 }
 
 # Prints the folder of an unpacked Debian release with its Docker engine, and makes it first if need be.

@@ -9,11 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A real Docker engine on a lab host, in mount and process namespaces of its own: when it is killed, its containers go
@@ -39,6 +42,11 @@ public final class Dockerd implements AutoCloseable {
      * service's task, and nobody says no as fast as this machine.
      */
     public static final String IMAGE = "localhost:9/busybox";
+
+    /** The binary that the environment variable DOCKERD names. Programs beside it, such as containerd, go before the installed ones. */
+    static final Optional<Path> PROGRAM = Optional.ofNullable(System.getenv("DOCKERD"))
+            .filter(path -> !path.isBlank())
+            .map(path -> Path.of(path).toAbsolutePath());
 
     private static final String RESTART_SCRIPT = "restart.sh";
 
@@ -83,14 +91,19 @@ public final class Dockerd implements AutoCloseable {
         String script = """
                 %3$s && hostname %4$s && rm -rf %1$s/pid %1$s/exec || exit
                 while :; do
-                  dockerd --debug --data-root %1$s/data --exec-root %1$s/exec -H unix://%1$s/docker.sock \
+                  %5$s --debug --data-root %1$s/data --exec-root %1$s/exec -H unix://%1$s/docker.sock \
                     --pidfile %1$s/pid --cgroup-parent /%2$s --exec-opt native.cgroupdriver=cgroupfs &
                   wait $!
                   status=$?
                   rm %1$s/restart 2>/dev/null || exit $status
                 done
                 """.formatted(
-                folder, lab.cgroup(), ROOT.map(this::mountsAround).orElse("mount -t tmpfs tmpfs /run"), host.name());
+                        folder,
+                        lab.cgroup(),
+                        ROOT.map(this::mountsAround).orElse("mount -t tmpfs tmpfs /run"),
+                        host.name(),
+                        PROGRAM.map(path -> "PATH='%s':$PATH '%s'".formatted(path.getParent(), path))
+                                .orElse("dockerd"));
         runs.add(host.start(
                 "dockerd" + (runs.size() + 1),
                 "unshare",
@@ -187,7 +200,7 @@ public final class Dockerd implements AutoCloseable {
     /** The engine's process id counts only in its own namespace, and changes with each restart. */
     private void writeRestartScript() {
         String script = """
-                cd %s && touch restart && nsenter --pid=/proc/%d/ns/pid_for_children \
+                cd %s && touch restart && date +%%s >>restarts && nsenter --pid=/proc/%d/ns/pid_for_children \
                   sh -c 'read -r engine <pid; kill $engine && while kill -0 $engine 2>/dev/null; do sleep 1; done'
                 """.formatted(folder, process().pid());
         try {
@@ -332,6 +345,29 @@ public final class Dockerd implements AutoCloseable {
         return IntStream.range(0, stops.size())
                 .filter(i -> !stops.get(i) && (i == 0 || !stops.get(i - 1)))
                 .count();
+    }
+
+    /** Returns as soon as its present run has received a call to force a new cluster. */
+    public void awaitForceCall(Duration limit) {
+        AtomicInteger read = new AtomicInteger();
+        Await.until("a force on " + host, limit, () -> {
+            List<LabProcess.Line> news = process().linesFrom(read.get());
+            read.addAndGet(news.size());
+            return news.stream().anyMatch(line -> FORCE.matcher(line.text()).find());
+        });
+    }
+
+    /** When it was forced, told to leave, or restarted by way of {@link #restartSetting}. */
+    public List<Instant> upheavals() {
+        Stream<Instant> calls = runs.stream()
+                .flatMap(run -> run.lines().stream())
+                .filter(line -> FORCE.matcher(line.text()).find()
+                        || (line.text().contains("/swarm/leave")
+                                && CHANGING_CALL.matcher(line.text()).find()))
+                .map(LabProcess.Line::at);
+        Stream<Instant> restarts =
+                host.read("engine/restarts").lines().map(line -> Instant.ofEpochSecond(Long.parseLong(line)));
+        return Stream.concat(calls, restarts).sorted().toList();
     }
 
     @Override

@@ -67,6 +67,45 @@ public final class Keepalived implements AutoCloseable {
         return command;
     }
 
+    /**
+     * Starts it on a Swarm's host, for the address that agents would have, and does not wait.
+     *
+     * @param forces whether it has the notify script that forces a new cluster
+     */
+    public static Keepalived launchBeside(Dockerd engine, int priority, boolean forces) {
+        Host host = engine.host();
+        String config = """
+                global_defs {
+                    script_user root
+                }
+                vrrp_instance VI_1 {
+                    state BACKUP
+                    interface %s
+                    virtual_router_id 51
+                    priority %d
+                    advert_int 1
+                    %s
+                    virtual_ipaddress {
+                        %s/24
+                    }
+                }
+                """.formatted(
+                host.interfaceName(), priority, forces ? "notify \"" + script(engine) + "\"" : "", AgentCluster.VIP);
+        return launch(host, config);
+    }
+
+    /** What notify scripts of this kind do. keepalived gives it GROUP or INSTANCE, the name and the new state. */
+    private static Path script(Dockerd engine) {
+        return engine.host().writeScript("notify.sh", """
+                        #!/bin/sh
+                        [ "$3" = MASTER ] || exit 0
+                        export DOCKER_HOST=%s
+                        docker node ls | grep Leader && exit 0
+                        until docker swarm init --force-new-cluster --advertise-addr %s; do sleep 1; done
+                        """.formatted(
+                        engine.url(), engine.host().address()));
+    }
+
     /** The version it tells, for example {@code v2.2.7}. */
     public static String version() {
         // It speaks of itself on standard error: "Keepalived v2.2.7 (01/16,2022)".

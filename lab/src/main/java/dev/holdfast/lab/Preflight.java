@@ -42,7 +42,11 @@ public final class Preflight {
 
     /** What is missing for real Docker engines on the hosts, one sentence each. */
     public static List<String> missingForDocker() {
-        return missingTools(DOCKER_TOOLS);
+        List<String> missing = missingTools(DOCKER_TOOLS);
+        Dockerd.PROGRAM
+                .filter(path -> !Files.isRegularFile(path) || !Files.isExecutable(path))
+                .ifPresent(path -> missing.add("DOCKERD names " + path + ", which is no program"));
+        return missing;
     }
 
     static void require() {

@@ -147,7 +147,8 @@ public final class Swarm {
         createService(manager, name, all, "httpd", "-f", "-p", "80", "-h", "/");
     }
 
-    private static void createService(Dockerd manager, String name, List<String> options, String... busybox) {
+    /** Makes a service that runs a command of busybox, and does not wait for its tasks. */
+    public static void createService(Dockerd manager, String name, List<String> options, String... busybox) {
         List<String> command = new ArrayList<>(
                 List.of("service", "create", "--quiet", "--detach", "--no-resolve-image", "--name", name));
         command.addAll(options);

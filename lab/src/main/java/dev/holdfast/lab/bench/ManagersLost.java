@@ -2,7 +2,6 @@ package dev.holdfast.lab.bench;
 
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.Dockerd;
-import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.LabException;
@@ -136,9 +135,8 @@ record ManagersLost(int managers, int lost) implements Figure {
             switch (contender) {
                 case HOLDFAST -> joined.add(engine, "").awaitSwarmState("HAS_LEADER", SETTLE_LIMIT);
                 case KEEPALIVED ->
-                    Keepalived.launch(
-                            engine.host(),
-                            keepalived(engine, 100 - 10 * cluster.managers().indexOf(engine)));
+                    Keepalived.launchBeside(
+                            engine, 100 - 10 * cluster.managers().indexOf(engine), true);
             }
         }
         lab.awaitSoleHolder(cluster.managers().getFirst().host(), VIP, SETTLE_LIMIT);
@@ -173,37 +171,5 @@ record ManagersLost(int managers, int lost) implements Figure {
                 + contents.secrets().size()
                 + contents.configs().size()
                 + contents.networks().size();
-    }
-
-    private static String keepalived(Dockerd engine, int priority) {
-        Host host = engine.host();
-        return """
-                global_defs {
-                    script_user root
-                }
-                vrrp_instance VI_1 {
-                    state BACKUP
-                    interface %s
-                    virtual_router_id 51
-                    priority %d
-                    advert_int 1
-                    notify "%s"
-                    virtual_ipaddress {
-                        %s/24
-                    }
-                }
-                """.formatted(host.interfaceName(), priority, script(engine), VIP);
-    }
-
-    /** What notify scripts of this kind do. keepalived gives it GROUP or INSTANCE, the name and the new state. */
-    private static java.nio.file.Path script(Dockerd engine) {
-        return engine.host().writeScript("notify.sh", """
-                        #!/bin/sh
-                        [ "$3" = MASTER ] || exit 0
-                        export DOCKER_HOST=%s
-                        docker node ls | grep Leader && exit 0
-                        until docker swarm init --force-new-cluster --advertise-addr %s; do sleep 1; done
-                        """.formatted(
-                        engine.url(), engine.host().address()));
     }
 }

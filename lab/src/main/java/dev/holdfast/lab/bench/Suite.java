@@ -1,5 +1,6 @@
 package dev.holdfast.lab.bench;
 
+import dev.holdfast.lab.shop.ShopEvent;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -35,7 +36,13 @@ enum Suite {
                         new AfterKill(),
                         new StartUp(),
                         new Memory());
-            case HEAL -> List.of(new ManagersLost(3, 1), new ManagersLost(2, 1), new ManagersLost(3, 2));
+            case HEAL ->
+                List.of(
+                        new ManagersLost(3, 1),
+                        new ManagersLost(2, 1),
+                        new ManagersLost(3, 2),
+                        new ShopOutage(ShopEvent.TWO_OFF),
+                        new ShopOutage(ShopEvent.PARTITION));
         };
     }
 

@@ -1,0 +1,112 @@
+package dev.holdfast.lab.bench;
+
+import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.shop.Keeper;
+import dev.holdfast.lab.shop.ShopEvent;
+import dev.holdfast.lab.shop.ShopResult;
+import dev.holdfast.lab.shop.ShopTrial;
+import dev.holdfast.lab.shop.Store;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The shop loses two of its three hosts, the MASTER among them, for the same time under each keeper. Each figure has two lines, which
+ * set the same run of Holdfast against keepalived alone and against keepalived with the script.
+ */
+record ShopOutage(ShopEvent event) implements Figure {
+    private static final Duration OUTAGE = Duration.ofMinutes(3);
+    /** The script runs only on a host that becomes MASTER. */
+    private static final int ROUND_THAT_LOSES_THE_MASTER = 1;
+
+    private static final List<Keeper> RIVALS = List.of(Keeper.KEEPALIVED, Keeper.SCRIPT);
+    private static final Reading SILENT = Reading.none("a store did not answer in the end");
+
+    private record Line(String key, String label, String unit, Goal goal, Function<ShopResult, Reading> reading) {
+        Metric against(Keeper rival) {
+            boolean script = rival == Keeper.SCRIPT;
+            return new Metric(
+                    key + (script ? "-script" : "-alone"),
+                    label + (script ? " (keepalived with the script)" : " (keepalived alone)"),
+                    unit,
+                    goal);
+        }
+    }
+
+    private static final List<Line> LINES = List.of(
+            new Line("lost", "writes lost", "", new Goal.AtMost(0), ShopOutage::lost),
+            new Line(
+                    "catalog",
+                    "without the catalog",
+                    "s",
+                    new Goal.Information(),
+                    result -> seconds(result.withoutCatalog())),
+            without(Store.REDIS),
+            without(Store.POSTGRES));
+
+    private static Reading lost(ShopResult result) {
+        return result.stores().size() < Store.values().length
+                ? SILENT
+                : Reading.of(result.sum(fate -> fate.writes().lost()))
+                        .noting("of %d acknowledged"
+                                .formatted(result.sum(fate -> fate.writes().acknowledged())));
+    }
+
+    private static Line without(Store store) {
+        return new Line(
+                store.service(),
+                "without " + store.service(),
+                "s",
+                new Goal.Information(),
+                result -> Optional.ofNullable(result.stores().get(store))
+                        .map(fate -> seconds(fate.without()))
+                        .orElse(SILENT));
+    }
+
+    private static Reading seconds(Duration time) {
+        return Reading.of(time.toMillis() / 1000.0);
+    }
+
+    @Override
+    public String key() {
+        return "shop-" + event.key();
+    }
+
+    @Override
+    public String title() {
+        return "a shop, %s for %d s: Redis and the catalog are on the lost hosts"
+                .formatted(event.key(), OUTAGE.toSeconds());
+    }
+
+    @Override
+    public List<Metric> metrics() {
+        return LINES.stream()
+                .flatMap(line -> RIVALS.stream().map(line::against))
+                .toList();
+    }
+
+    @Override
+    public Map<String, Reading> measure(Contender contender, Plan plan) {
+        List<ShopResult> results = contender == Contender.HOLDFAST
+                ? Collections.nCopies(RIVALS.size(), trial(Keeper.HOLDFAST))
+                : RIVALS.parallelStream().map(this::trial).toList();
+        Map<String, Reading> readings = new HashMap<>();
+        for (Line line : LINES) {
+            for (int i = 0; i < RIVALS.size(); i++) {
+                readings.put(line.against(RIVALS.get(i)).key(), line.reading().apply(results.get(i)));
+            }
+        }
+        return readings;
+    }
+
+    private ShopResult trial(Keeper keeper) {
+        try (Lab lab = Lab.create("bench")) {
+            return ShopTrial.run(
+                    lab, new ShopTrial.Setup(event, keeper, ROUND_THAT_LOSES_THE_MASTER, false, Optional.of(OUTAGE)));
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package dev.holdfast.lab.shop;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Tells who started a store away from its data. It is the keeper if any earlier action of it could have reached that host, and
+ * otherwise Swarm itself. So a doubt goes against the keeper.
+ *
+ * @param actions each force, leave and restart, by the engines' own logs
+ * @param cutOff the hosts on one side of a partition, which began before all actions
+ * @param mended when that ended
+ */
+record Blame(List<Step> actions, Set<String> cutOff, Instant mended) {
+    /** Something that happened on a host. */
+    record Step(String host, Instant at) {}
+
+    boolean isOnKeeper(Step move) {
+        return actions.stream()
+                .filter(action -> action.at().isBefore(move.at()))
+                .anyMatch(action ->
+                        move.at().isAfter(mended) || cutOff.contains(action.host()) == cutOff.contains(move.host()));
+    }
+}

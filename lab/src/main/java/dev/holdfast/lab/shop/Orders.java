@@ -1,0 +1,127 @@
+package dev.holdfast.lab.shop;
+
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Host;
+import java.io.IOException;
+import java.net.Socket;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+
+/** Clients that write five orders a second each to one store, through the virtual address, and record each acknowledged one. */
+public final class Orders implements AutoCloseable {
+    private static final Duration PERIOD = Duration.ofMillis(200);
+    private static final Duration RETRY = Duration.ofMillis(500);
+    /** A shorter silence is a busy machine. */
+    private static final Duration OUTAGE = Duration.ofSeconds(2);
+
+    private final Store store;
+    private final List<Host> clients;
+    private final AtomicLong numbers = new AtomicLong();
+    private final Queue<Receipt> receipts = new ConcurrentLinkedQueue<>();
+    private volatile boolean running = true;
+
+    private record Receipt(long order, Host client, Instant at) {}
+
+    /**
+     * What became of the writes.
+     *
+     * @param lost acknowledged, and not in the store that clients reach now
+     */
+    public record Count(int acknowledged, int lost) {}
+
+    /** Starts writing. */
+    public Orders(Store store, List<Host> clients) {
+        this.store = store;
+        this.clients = List.copyOf(clients);
+        // A thread lives in the network namespace of the one that started it.
+        clients.forEach(client -> client.call(
+                () -> Thread.ofPlatform().daemon().name("lab-orders").start(() -> writeOn(client))));
+    }
+
+    private void writeOn(Host client) {
+        while (running) {
+            try (Socket socket = new Socket()) {
+                Store.Session session = store.connect(socket);
+                while (running) {
+                    long order = numbers.incrementAndGet();
+                    session.write(order);
+                    receipts.add(new Receipt(order, client, Instant.now()));
+                    LockSupport.parkNanos(PERIOD.toNanos());
+                }
+            } catch (IOException e) {
+                LockSupport.parkNanos(RETRY.toNanos());
+            }
+        }
+    }
+
+    /** Waits until each client has written once more. */
+    public void awaitWrites(Duration limit) {
+        clients.forEach(client -> awaitWrite(client, limit));
+    }
+
+    void awaitWrite(Host client, Duration limit) {
+        Instant since = Instant.now();
+        Await.until(
+                store.service() + " to take an order of " + client,
+                limit,
+                () -> !times(client, since).isEmpty());
+    }
+
+    private List<Instant> times(Host client, Instant since) {
+        return receipts.stream()
+                .filter(receipt -> receipt.client().equals(client))
+                .map(Receipt::at)
+                .filter(since::isBefore)
+                .toList();
+    }
+
+    /** How long a client could not write, from then until now. */
+    Duration without(Host client, Instant since) {
+        List<Instant> times = new ArrayList<>(times(client, since));
+        times.addFirst(since);
+        times.add(Instant.now());
+        return IntStream.range(1, times.size())
+                .mapToObj(i -> Duration.between(times.get(i - 1), times.get(i)))
+                .filter(gap -> gap.compareTo(OUTAGE) > 0)
+                .reduce(Duration.ZERO, Duration::plus);
+    }
+
+    /**
+     * Reads all orders back.
+     *
+     * @throws LabException if the store does not answer in time
+     */
+    public Count count(Duration limit) {
+        List<Long> acknowledged = receipts.stream().map(Receipt::order).toList();
+        Set<Long> kept = clients.getFirst()
+                .call(() -> Await.value(store.service() + " to list its orders", limit, () -> {
+                    try (Socket socket = new Socket()) {
+                        return store.connect(socket).orders();
+                    } catch (IOException e) {
+                        return null;
+                    }
+                }));
+        return new Count(acknowledged.size(), (int)
+                acknowledged.stream().filter(order -> !kept.contains(order)).count());
+    }
+
+    /** A line for each acknowledged write. */
+    List<String> log() {
+        return receipts.stream()
+                .map(receipt -> receipt.at() + " " + receipt.client() + " " + receipt.order())
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        running = false;
+    }
+}

@@ -1,0 +1,177 @@
+package dev.holdfast.lab.shop;
+
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Host;
+import dev.holdfast.lab.LabException;
+import dev.holdfast.lab.Swarm;
+import dev.holdfast.lab.SwarmCluster;
+import dev.holdfast.lab.WebPages;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The shop's services: {@code web} (nginx on each host, in front of all others), {@code catalog} (no data), {@code postgres} (tied to
+ * its host) and {@code redis} (a named volume and no constraint, as in most stack files).
+ *
+ * <p>The programs are Debian's, mounted read-only: an image of them would cost each engine more than the whole trial. A lab host
+ * keeps its page cache when it loses power, so the stores don't sync.
+ */
+public final class Shop {
+    /** The overlay network, which the caller makes. */
+    public static final String NETWORK = "backend";
+
+    static final String CATALOG = "catalog";
+
+    private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final Path PACKAGES =
+            Path.of(System.getProperty("holdfast.shop", "target/shop")).toAbsolutePath();
+
+    private static final String NGINX = """
+        cat >/nginx.conf <<'END'
+        load_module /shop/usr/lib/nginx/modules/ngx_stream_module.so;
+        daemon off; master_process off; user root; pid /nginx.pid; events {}
+        %s
+        END
+        mkdir -p /var/lib/nginx
+        exec /shop/usr/sbin/nginx -e stderr -c /nginx.conf
+        """;
+    // With a variable, nginx looks the name up again and again.
+    private static final String WEB = """
+        http {
+          access_log off; resolver 127.0.0.11 valid=1s ipv6=off; resolver_timeout 1s; proxy_connect_timeout 1s;
+          server {
+            location / { return 200 $hostname; }
+            location /catalog { set $to catalog; proxy_pass http://$to; }
+          }
+        }
+        stream {
+          resolver 127.0.0.11 valid=1s ipv6=off; resolver_timeout 1s; proxy_connect_timeout 1s;
+          server { listen 6379; set $to redis:6379; proxy_pass $to; }
+          server { listen 5432; set $to postgres:5432; proxy_pass $to; }
+        }""";
+    private static final String PAGE = "http { access_log off; server { return 200 $hostname; } }";
+    // The store inherits the lock and holds it as long as it lives, so no overlap is too short to be seen.
+    private static final String MARK_VOLUME = """
+        /usr/bin/date +%s%3N >>/data/starts
+        exec 9>>/data/lock
+        /usr/bin/flock -n 9 || date >>/data/second-writer
+        """;
+    private static final String REDIS = """
+        ln -s /shop/usr/bin/redis-check-rdb /redis-server
+        exec /redis-server --dir /data --appendonly yes --appendfsync no --save '' --protected-mode no --hz 1
+        """;
+    private static final String POSTGRES = """
+        run="/usr/bin/setpriv --reuid nobody --regid 65534 --clear-groups $(echo /shop/usr/lib/postgresql/*/bin)"
+        if [ ! -d /data/db ]; then
+          chown nobody /data
+          $run/initdb --no-sync --no-locale -A trust -U postgres /data/db
+          echo 'host all all all trust' >/data/db/pg_hba.conf
+          echo 'CREATE TABLE orders (id bigint)' | $run/postgres --single -F -D /data/db postgres
+        fi
+        exec $run/postgres -D /data/db -F -h 0.0.0.0 -k '' -c jit=off -c autovacuum=off -c shared_buffers=8MB
+        """;
+
+    private Shop() {}
+
+    /** Where the services run at first. */
+    public record Layout(Dockerd catalog, Dockerd redis, Dockerd postgres) {
+        Dockerd home(Store store) {
+            return store == Store.REDIS ? redis : postgres;
+        }
+    }
+
+    /**
+     * Makes the services, and waits until each host serves the catalog.
+     *
+     * @param engines all of the Swarm; the first is a manager
+     */
+    public static void open(List<Dockerd> engines, Layout layout) {
+        if (!Files.isDirectory(PACKAGES)) {
+            throw new LabException(PACKAGES + " is missing: ./dev soak shop unpacks it");
+        }
+        Dockerd manager = engines.getFirst();
+        create(
+                manager,
+                "postgres",
+                MARK_VOLUME + POSTGRES,
+                "--mount=src=postgres,dst=/data",
+                "--stop-signal=INT",
+                "--constraint=node.hostname==" + layout.postgres().host());
+        createOn(layout.redis(), engines, "redis", MARK_VOLUME + REDIS, "--mount=src=redis,dst=/data");
+        createOn(layout.catalog(), engines, CATALOG, NGINX.formatted(PAGE));
+        create(manager, "web", NGINX.formatted(WEB), "--mode=global", published(80), published(6379), published(5432));
+        for (Host host : SwarmCluster.hosts(engines)) {
+            Await.untilEqual(
+                    "the catalog at " + host,
+                    LIMIT,
+                    () -> WebPages.read(host, host, "/" + CATALOG),
+                    layout.catalog().host().name());
+        }
+    }
+
+    private static String published(int port) {
+        return "--publish=mode=host,published=%1$d,target=%1$d".formatted(port);
+    }
+
+    /** Pauses the other nodes meanwhile, which leaves no trace in the service. */
+    private static void createOn(Dockerd home, List<Dockerd> engines, String name, String script, String... options) {
+        Dockerd manager = engines.getFirst();
+        List<String> others = engines.stream()
+                .filter(engine -> !engine.equals(home))
+                .map(engine -> engine.host().name())
+                .toList();
+        others.forEach(node -> setAvailability(manager, node, "pause"));
+        create(manager, name, script, options);
+        Await.until(
+                name + " to get a node",
+                LIMIT,
+                () -> !manager.docker("service", "ps", "--format={{.Node}}", name)
+                        .isEmpty());
+        others.forEach(node -> setAvailability(manager, node, "active"));
+    }
+
+    /** An update is refused if Swarm changes the node at the same time. */
+    private static void setAvailability(Dockerd manager, String node, String availability) {
+        Await.until(
+                node + " to be set to " + availability,
+                LIMIT,
+                () -> manager.dockerSucceeds("node", "update", "--availability=" + availability, node));
+    }
+
+    private static void create(Dockerd manager, String name, String script, String... options) {
+        List<String> all = new ArrayList<>(List.of(options));
+        all.addAll(List.of("--network=" + NETWORK, "--endpoint-mode=dnsrr", "--hostname={{.Node.Hostname}}"));
+        all.add("--mount=type=bind,readonly,dst=/shop,src=" + PACKAGES);
+        Stream.of("/usr", "/lib", "/lib64", "/etc/passwd", "/etc/group")
+                .filter(path -> Files.exists(Path.of(path)))
+                .forEach(path -> all.add("--mount=type=bind,readonly,dst=%1$s,src=%1$s".formatted(path)));
+        Swarm.createService(
+                manager, name, all, "sh", "-ec", "export LD_LIBRARY_PATH=$(echo /shop/usr/lib/*-linux-*)\n" + script);
+    }
+
+    /** When the store was started on this host, by the marks in its volume. */
+    static List<Instant> starts(Store store, Dockerd engine) {
+        return inVolume(store, engine, "starts")
+                .lines()
+                .map(line -> Instant.ofEpochMilli(Long.parseLong(line)))
+                .toList();
+    }
+
+    /** Whether a container ever started on this host's volume while another one still used it. */
+    static boolean hadTwoWriters(Store store, Dockerd engine) {
+        return !inVolume(store, engine, "second-writer").isEmpty();
+    }
+
+    private static String inVolume(Store store, Dockerd engine, String file) {
+        return engine.host()
+                .read(engine.data()
+                        .resolve("volumes", store.service(), "_data", file)
+                        .toString());
+    }
+}

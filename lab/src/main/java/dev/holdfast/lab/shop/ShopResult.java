@@ -1,0 +1,63 @@
+package dev.holdfast.lab.shop;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToIntFunction;
+
+/**
+ * What came of one trial. The times are those of the client beside the gateway.
+ *
+ * @param healed from the event until the catalog was served again, while the hosts were still away
+ * @param withoutCatalog all gaps together
+ * @param stores lacks a store that did not answer in the end
+ * @param failures empty if the keeper did all that Holdfast promises
+ */
+public record ShopResult(
+        String engine,
+        long forces,
+        Optional<Duration> healed,
+        Duration withoutCatalog,
+        Map<Store, Fate> stores,
+        List<String> failures) {
+
+    /** Who started a store away from its data. */
+    public enum Mover {
+        NOBODY,
+        SWARM,
+        KEEPER
+    }
+
+    /**
+     * What became of one store.
+     *
+     * @param without how long it took no orders
+     */
+    public record Fate(Orders.Count writes, Mover movedBy, Duration without) {
+        /** All lost writes but those that a move by Swarm itself explains. */
+        int lostThroughKeeper() {
+            return movedBy == Mover.SWARM ? 0 : writes.lost();
+        }
+    }
+
+    /** A figure of all stores together. */
+    public int sum(ToIntFunction<Fate> figure) {
+        return stores.values().stream().mapToInt(figure).sum();
+    }
+
+    String text() {
+        StringBuilder text = new StringBuilder(
+                "Docker %s, forces %d; catalog %d s away".formatted(engine, forces, withoutCatalog.toSeconds()));
+        healed.ifPresent(time -> text.append(", back after %d s".formatted(time.toSeconds())));
+        stores.forEach((store, fate) -> text.append("; %s %d s away, lost %d of %d%s"
+                .formatted(
+                        store.service(),
+                        fate.without().toSeconds(),
+                        fate.writes().lost(),
+                        fate.writes().acknowledged(),
+                        fate.movedBy() == Mover.SWARM ? " (Swarm itself moved it)" : "")));
+        failures.forEach(failure -> text.append("\n        ").append(failure));
+        return text.toString();
+    }
+}

@@ -1,0 +1,328 @@
+package dev.holdfast.lab.shop;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.lab.AgentCluster;
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Host;
+import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.LabException;
+import dev.holdfast.lab.PageReader;
+import dev.holdfast.lab.Swarm;
+import dev.holdfast.lab.SwarmCluster;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** One event in a shop on three managers, with a client on each side. It is judged by the clients, the volumes and the engines' logs. */
+public final class ShopTrial {
+    private static final Duration SOON = Duration.ofSeconds(45);
+    /** Twice what a heal takes, and less than the default boot-grace and patience. */
+    private static final Duration LIMIT = Duration.ofMinutes(4);
+    /** Three times Swarm's restart delay: a task that is going to move has moved by then. */
+    private static final Duration SETTLE = Duration.ofSeconds(15);
+    /** {@code RestartSec} of the unit. */
+    private static final Duration AGENT_RESTART = Duration.ofSeconds(1);
+
+    private static final String SECRET = "payment-key";
+    private static final String CHANGE = "SEASON=winter";
+
+    /**
+     * What is tried.
+     *
+     * @param round from 0 on. In even ones the leader and MASTER survives, in odd ones the last manager. Four rounds try everything
+     * @param constrained whether Redis has a constraint too, so that there is nothing to protect
+     * @param outage how long the hosts stay away; if empty, until the shop is healed
+     */
+    public record Setup(ShopEvent event, Keeper keeper, int round, boolean constrained, Optional<Duration> outage) {
+        /** Whether PostgreSQL is lost too, and a service with a load balancer calls for an engine restart after the force. */
+        boolean isHard() {
+            return round % 4 >= 2;
+        }
+    }
+
+    private final Setup setup;
+    private final SwarmCluster cluster;
+    private final Dockerd survivor;
+    private final List<Dockerd> lost;
+    private final Shop.Layout layout;
+    private final Machines machines;
+    private final Host near;
+    private final Host far;
+    private final PageReader catalog;
+    private final Map<Store, Orders> orders = new EnumMap<>(Store.class);
+    private final List<String> failures = new ArrayList<>();
+    private final Instant begun;
+    private Instant mended = Instant.MAX;
+    private Optional<Duration> healed = Optional.empty();
+
+    private ShopTrial(Lab lab, Setup setup) {
+        this.setup = setup;
+        cluster = SwarmCluster.start(lab, 3, setup.event().hasWorker() ? 1 : 0);
+        List<Dockerd> managers =
+                setup.round() % 2 == 0 ? cluster.managers() : cluster.managers().reversed();
+        survivor = managers.getFirst();
+        lost = managers.subList(1, 3);
+        layout = new Shop.Layout(
+                lost.getLast(),
+                setup.event().hasWorker() ? survivor : lost.getFirst(),
+                setup.isHard() ? lost.getLast() : survivor);
+        near = lab.host("near");
+        far = lab.host("far");
+        survivor.docker("service", "rm", "web");
+        Shop.open(cluster.engines(), layout);
+        if (setup.isHard()) {
+            Swarm.createWebService(survivor, "mailer", List.of("--mode=global", "--network=" + Shop.NETWORK));
+        }
+        if (setup.constrained()) {
+            survivor.docker(update(
+                    "redis", "--constraint-add=node.hostname==" + layout.redis().host()));
+        }
+        machines = new Machines(cluster, setup.keeper());
+        catalog = new PageReader(near, AgentCluster.VIP, "/" + Shop.CATALOG, Duration.ofMillis(500));
+        lab.closeWithLab(catalog);
+        Stream.of(Store.values()).forEach(store -> orders.put(store, new Orders(store, List.of(near, far))));
+        orders.values().forEach(lab::closeWithLab);
+        awaitServed();
+        pass(SETTLE);
+        begun = Instant.now();
+    }
+
+    /**
+     * Runs it. The logs are in the lab's folder afterwards.
+     *
+     * @throws LabException if the shop cannot be set up
+     */
+    public static ShopResult run(Lab lab, Setup setup) {
+        ShopTrial trial = new ShopTrial(lab, setup);
+        trial.expect(trial::happen);
+        trial.expect(trial::recover);
+        return trial.judge();
+    }
+
+    /** Goes on after a failure: the writes are counted in any case. */
+    private void expect(Runnable step) {
+        try {
+            step.run();
+        } catch (LabException e) {
+            failures.add(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void happen() {
+        note("the event begins; the survivor is %s, redis is on %s, postgres on %s"
+                .formatted(
+                        survivor.host(),
+                        layout.redis().host(),
+                        layout.postgres().host()));
+        switch (setup.event()) {
+            case TWO_OFF, WORKER -> twoOff(() -> {});
+            case AGENT_KILLED, AGENT_KILLED_WORKER -> twoOff(this::killAtTheForce);
+            case PARTITION -> partition();
+            case ALL_OFF -> {
+                machines.powerOff(cluster.engines());
+                machines.powerOn(cluster.engines());
+            }
+            case ROLLING_REBOOT ->
+                Stream.concat(Stream.of(survivor), lost.stream()).forEach(this::reboot);
+        }
+    }
+
+    private void twoOff(Runnable meanwhile) {
+        machines.powerOff(lost);
+        stayAway(meanwhile);
+        machines.powerOn(lost);
+    }
+
+    private void killAtTheForce() {
+        survivor.awaitForceCall(LIMIT);
+        machines.keeperOf(survivor).close();
+        note("the agent is killed");
+        pass(AGENT_RESTART);
+        machines.startKeeper(survivor);
+    }
+
+    private void partition() {
+        cluster.network()
+                .split(List.of(
+                        List.of(survivor.host(), cluster.gateway(), near),
+                        List.of(lost.getFirst().host(), lost.getLast().host(), far)));
+        stayAway(() -> {
+            Dockerd leader = SwarmCluster.awaitLeader(lost, LIMIT);
+            Swarm.createSecret(leader, SECRET, "1234");
+            leader.docker(update(Shop.CATALOG, "--env-add=" + CHANGE));
+            note("the majority has made a secret and changed the catalog");
+            Objects.requireNonNull(orders.get(Store.REDIS)).awaitWrite(far, SOON);
+        });
+        mended = Instant.now();
+        cluster.network().mend();
+    }
+
+    private void reboot(Dockerd engine) {
+        note(engine.host() + " reboots");
+        machines.shutDown(engine);
+        machines.powerOn(List.of(engine));
+        cluster.awaitWhole(LIMIT);
+        awaitServed();
+    }
+
+    private void stayAway(Runnable meanwhile) {
+        expect(() -> {
+            Await.until("the catalog to be lost", SOON, () -> !catalog.reads());
+            meanwhile.run();
+            Await.until(
+                    "a heal that brings the catalog back",
+                    setup.outage().orElse(LIMIT).minus(elapsed()),
+                    catalog::reads);
+            healed = Optional.of(elapsed());
+            note("the catalog is back");
+            if (setup.outage().isEmpty()) {
+                orders.forEach((store, written) -> {
+                    if (layout.home(store).equals(survivor)) {
+                        written.awaitWrite(near, SOON);
+                    }
+                });
+            }
+        });
+        pass(setup.outage().map(time -> time.minus(elapsed())).orElse(SETTLE));
+        noteState();
+        note("the hosts return");
+    }
+
+    private void recover() {
+        cluster.awaitWhole(LIMIT);
+        note("three managers");
+        pass(SETTLE);
+        awaitServed();
+        for (Store store : Store.values()) {
+            boolean tied = store == Store.POSTGRES || setup.constrained();
+            List<String> own =
+                    tied ? List.of("node.hostname==" + layout.home(store).host()) : List.of();
+            expect(() -> Await.untilEqual(
+                    "the constraints of " + store.service(),
+                    LIMIT,
+                    () -> template(store.service(), "/Placement/Constraints"),
+                    own));
+        }
+        if (setup.event() == ShopEvent.PARTITION && setup.keeper() == Keeper.HOLDFAST) {
+            awaitDroppedNamed();
+        }
+    }
+
+    private void awaitDroppedNamed() {
+        List<String> dropped = new ArrayList<>();
+        if (!template(Shop.CATALOG, "/ContainerSpec/Env").contains(CHANGE)) {
+            dropped.add(Shop.CATALOG);
+        }
+        if (!Swarm.secrets(survivor).contains(SECRET)) {
+            dropped.add(SECRET);
+        }
+        for (Host host : SwarmCluster.hosts(cluster.engines())) {
+            Await.until(
+                    "the status of %s to name what Docker dropped: %s".formatted(host, dropped),
+                    SOON,
+                    () -> dropped.stream().allMatch(Machines.status(host)::contains));
+        }
+    }
+
+    /** A list in a service's task template. */
+    private List<String> template(String service, String pointer) {
+        JsonNode spec = Await.value(
+                "the service " + service,
+                SOON,
+                () -> survivor.get("/services/" + service).get("Spec"));
+        return spec.at("/TaskTemplate" + pointer)
+                .valueStream()
+                .map(JsonNode::asText)
+                .toList();
+    }
+
+    private void awaitServed() {
+        Await.until("the catalog", LIMIT, catalog::reads);
+        orders.values().forEach(written -> written.awaitWrites(LIMIT));
+    }
+
+    private ShopResult judge() {
+        List<Blame.Step> actions = cluster.engines().stream()
+                .flatMap(engine -> steps(engine, engine.upheavals()))
+                .toList();
+        note("forces, leaves and restarts: " + actions);
+        if (!setup.event().needsForce() && !actions.isEmpty()) {
+            failures.add("a force, leave or restart without need: " + actions);
+        }
+        Blame blame = new Blame(
+                actions,
+                setup.event() == ShopEvent.PARTITION ? Set.of(survivor.host().name()) : Set.of(),
+                mended);
+        Duration withoutCatalog = catalog.without(begun, Instant.now()).inAll();
+        Map<Store, ShopResult.Fate> stores = new EnumMap<>(Store.class);
+        orders.forEach((store, written) -> expect(() -> stores.put(store, judge(store, written, blame))));
+        noteState();
+        return new ShopResult(
+                survivor.version(), cluster.forceCalls(), healed, withoutCatalog, stores, List.copyOf(failures));
+    }
+
+    private ShopResult.Fate judge(Store store, Orders written, Blame blame) {
+        near.write(store.service() + ".log", String.join("\n", written.log()));
+        cluster.engines().stream()
+                .filter(engine -> Shop.hadTwoWriters(store, engine))
+                .forEach(engine -> failures.add(
+                        "two writers on the volume of %s on %s".formatted(store.service(), engine.host())));
+        List<Blame.Step> moves = cluster.engines().stream()
+                .filter(engine -> !engine.equals(layout.home(store)))
+                .flatMap(engine -> steps(engine, Shop.starts(store, engine)))
+                .toList();
+        ShopResult.Mover mover = moves.isEmpty() ? ShopResult.Mover.NOBODY : ShopResult.Mover.SWARM;
+        if (moves.stream().anyMatch(blame::isOnKeeper)) {
+            mover = ShopResult.Mover.KEEPER;
+            failures.add("%s started without its data after a force, leave or restart: %s"
+                    .formatted(store.service(), moves));
+        }
+        ShopResult.Fate fate = new ShopResult.Fate(written.count(SOON), mover, written.without(near, begun));
+        if (fate.lostThroughKeeper() > 0) {
+            failures.add("%s lost %d acknowledged writes".formatted(store.service(), fate.lostThroughKeeper()));
+        }
+        return fate;
+    }
+
+    private Stream<Blame.Step> steps(Dockerd engine, List<Instant> times) {
+        return times.stream()
+                .filter(begun::isBefore)
+                .map(at -> new Blame.Step(engine.host().name(), at));
+    }
+
+    private void noteState() {
+        if (setup.keeper() == Keeper.HOLDFAST) {
+            note("status of " + survivor.host() + ":\n" + Machines.status(survivor.host()));
+        }
+        note("tasks:\n"
+                + near.exec(
+                        "sh",
+                        "-c",
+                        "timeout 5 docker -H \"$0\" service ps --no-trunc redis postgres catalog web 2>&1; true",
+                        survivor.url()));
+    }
+
+    private void note(String text) {
+        near.write("trial.log", near.read("trial.log") + Instant.now() + " " + text + "\n");
+    }
+
+    private Duration elapsed() {
+        return Duration.between(begun, Instant.now());
+    }
+
+    private static String[] update(String service, String option) {
+        return new String[] {"service", "update", "--detach", "--no-resolve-image", option, service};
+    }
+
+    private static void pass(Duration time) {
+        Await.holdsFor("time to pass", time, () -> true);
+    }
+}

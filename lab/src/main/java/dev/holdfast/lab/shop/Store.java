@@ -1,0 +1,56 @@
+package dev.holdfast.lab.shop;
+
+import dev.holdfast.lab.AgentCluster;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.Locale;
+import java.util.Set;
+
+/** A service of the shop that keeps orders, in a volume of its own name. */
+public enum Store {
+    REDIS(6379) {
+        @Override
+        Session open(Socket socket) throws IOException {
+            return new RedisSession(socket);
+        }
+    },
+    POSTGRES(5432) {
+        @Override
+        Session open(Socket socket) throws IOException {
+            return new PostgresSession(socket);
+        }
+    };
+
+    private static final int CONNECT_MILLIS = 900;
+    private static final int ANSWER_MILLIS = 3_000;
+
+    private final int port;
+
+    Store(int port) {
+        this.port = port;
+    }
+
+    /** A client's connection. */
+    interface Session {
+        /** Returns only if the store has acknowledged the order. */
+        void write(long order) throws IOException;
+
+        Set<Long> orders() throws IOException;
+    }
+
+    abstract Session open(Socket socket) throws IOException;
+
+    /** Connects through the virtual address. The caller closes the socket. */
+    Session connect(Socket socket) throws IOException {
+        socket.connect(new InetSocketAddress(InetAddress.ofLiteral(AgentCluster.VIP), port), CONNECT_MILLIS);
+        socket.setSoTimeout(ANSWER_MILLIS);
+        return open(socket);
+    }
+
+    /** The name of its service and of its volume. */
+    public String service() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,38 @@
+package dev.holdfast.lab.shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class BlameTest {
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "before the force,               m1,  50, '', false",
+        "after the force,                m1,  70, '', true",
+        "on a worker after the force,    w1,  70, '', true",
+        "on the side of the force,       m1,  70, m1, true",
+        "behind the partition,           m2,  70, m1, false",
+        "there once the cable is mended, m2, 110, m1, true"
+    })
+    void aMoveIsTheKeepersIfItsForceCouldReachTheHost(
+            String when, String host, int second, String cutOff, boolean expected) {
+        Blame blame = new Blame(
+                List.of(new Blame.Step("m1", Instant.ofEpochSecond(60))), Set.of(cutOff), Instant.ofEpochSecond(100));
+
+        assertThat(blame.isOnKeeper(new Blame.Step(host, Instant.ofEpochSecond(second))))
+                .as(when)
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SWARM, 0", "KEEPER, 3", "NOBODY, 3"})
+    void onlyAMoveBySwarmExcusesALoss(ShopResult.Mover mover, int expected) {
+        assertThat(new ShopResult.Fate(new Orders.Count(10, 3), mover, Duration.ZERO).lostThroughKeeper())
+                .isEqualTo(expected);
+    }
+}
