@@ -14,6 +14,9 @@ import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
 import dev.holdfast.lab.VipWatch;
 import dev.holdfast.lab.WebPages;
+import dev.holdfast.lab.shop.Orders;
+import dev.holdfast.lab.shop.Shop;
+import dev.holdfast.lab.shop.Store;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +27,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The story of the demo: an address that moves, and a Swarm that is healed. */
@@ -67,11 +71,14 @@ final class Story {
             if (engines.isEmpty()) {
                 moveTheAddress(client, watch, first, second);
             } else {
-                try (PageReader reader = startReader()) {
+                try (PageReader reader = startReader();
+                        Orders redis = startOrders(Store.REDIS);
+                        Orders postgres = startOrders(Store.POSTGRES)) {
                     moveTheAddress(client, watch, first, second);
                     healTheSwarm(client, first, second, hosts.get(2));
                     comeBack(first, second);
                     tellOfThePage(reader);
+                    tellOfTheOrders(redis, postgres);
                 }
             }
         } catch (LabException e) {
@@ -143,14 +150,13 @@ final class Story {
         timeline.event("a real Docker engine runs on each, and they are a Swarm: " + name(hosts.get(0)) + " and "
                 + name(hosts.get(1)) + " are managers, " + name(hosts.get(2)) + " is a worker");
         Swarm.createSecret(leader, "db-password", "correct horse");
-        Swarm.createWebService(leader, "web", Swarm.AT_PORT_80_OF_EACH_HOST);
-        for (Host host : hosts) {
-            Await.until(
-                    "the page of " + host,
-                    RAFT,
-                    () -> WebPages.read(host, host, WebPages.NAME).equals(host.name()));
-        }
-        timeline.event("the service \"web\" serves a page on each of them");
+        Swarm.createNetwork(leader, Shop.NETWORK);
+        Dockerd worker = engine(hosts.get(2));
+        Shop.open(List.copyOf(engines.values()), new Shop.Layout(worker, leader, worker));
+        timeline.event("a small shop runs in it: \"web\" on each host, PostgreSQL on " + name(worker.host())
+                + ", Redis on " + name(leader.host()));
+        timeline.note(
+                "Redis has a volume and no constraint, as in most stack files: Swarm would start it anywhere, empty.");
     }
 
     private void skipSwarm(@Nullable String why) {
@@ -275,6 +281,26 @@ final class Story {
         }
     }
 
+    // --- and writes orders ----------------------------------------------------------------------
+
+    private Orders startOrders(Store store) {
+        Orders orders = new Orders(store, List.of(client()));
+        orders.awaitWrites(RAFT);
+        timeline.event("it writes 5 orders a second to " + store.service() + ", and notes each acknowledged one");
+        return orders;
+    }
+
+    private void tellOfTheOrders(Orders redis, Orders postgres) {
+        Orders.Count inRedis = redis.count(RAFT);
+        Orders.Count inPostgres = postgres.count(RAFT);
+        results.add("");
+        check(
+                inRedis.lost() + inPostgres.lost() == 0,
+                style.bold("Acknowledged writes lost: %d of %d in Redis, %d of %d in PostgreSQL."
+                        .formatted(
+                                inRedis.lost(), inRedis.acknowledged(), inPostgres.lost(), inPostgres.acknowledged())));
+    }
+
     // --- the Swarm is healed --------------------------------------------------------------------
 
     private void healTheSwarm(Probe client, Host first, Host second, Host third) {
@@ -310,13 +336,13 @@ final class Story {
                 "Docker starts the containers of " + name(second) + " anew. The HTTP check in Holdfast's configuration"
                         + " misses \"web\" there, and " + name(third) + " takes over");
         agent(second).awaitSwarmState("HAS_LEADER", RAFT);
-        boolean kept = Swarm.services(survivor).equals(List.of("web"))
+        boolean kept = Set.copyOf(Swarm.services(survivor)).equals(Set.of("web", "catalog", "redis", "postgres"))
                 && Swarm.secrets(survivor).equals(List.of("db-password"));
         check(
                 kept && survivor.forceCalls() == 1,
                 "The Swarm lost its quorum and was healed after " + healedAfter + " s, with " + survivor.forceCalls()
                         + " force call; "
-                        + (kept ? "service and secret are still there." : "the service or the secret is gone."));
+                        + (kept ? "services and secret are still there." : "a service or the secret is gone."));
         boolean held = leader.forceCalls() == 0;
         check(held, "The host that was cut off itself did not touch its Swarm.");
         awaitAnswers(client, second);
