@@ -165,7 +165,7 @@ class DocumentationTest {
         if (Stream.of("status", "heal", "handover", "reload").anyMatch(line::startsWith)) {
             words.addAll(List.of("--run-dir", folder.toString()));
         }
-        if (Stream.of("init", "join", "token", "sign", "forget").anyMatch(line::startsWith)) {
+        if (Stream.of("init", "join", "token", "sign", "forget", "address").anyMatch(line::startsWith)) {
             // It would look at this machine's network, and write.
             words.add("--help");
         }

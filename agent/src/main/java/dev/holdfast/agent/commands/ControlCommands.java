@@ -1,5 +1,9 @@
 package dev.holdfast.agent.commands;
 
+import dev.holdfast.agent.address.AddressPermit;
+import java.net.InetAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.agent.peers.Membership;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
@@ -80,7 +84,17 @@ public final class ControlCommands {
             peers.membership().sign();
             return JsonNodeFactory.instance.objectNode();
         });
-        commands.put("reload", _ -> toJson(reload.get()));
+        commands.put("address-allow", request -> {
+ IpAddress address = IpAddress.parse(request.path("address").asText());
+ Membership members = peers.membership();
+ members.allow(address.toInetAddress(), AddressPermit.routerId(address, config.get(), members.list()));
+ return JsonNodeFactory.instance.objectNode();
+});
+commands.put("address-remove", request -> {
+ peers.membership().disallow(InetAddress.ofLiteral(request.path("address").asText()));
+ return JsonNodeFactory.instance.objectNode();
+});
+commands.put("reload", _ -> toJson(reload.get()));
         return commands;
     }
 

@@ -136,6 +136,14 @@ public sealed interface TrackerConfig {
          */
         public record Tcp(InetSocketAddress endpoint) implements Target {}
 
+        /**
+         * A name that a server must resolve.
+         *
+         * @param server unresolved
+         * @param name without a dot at its end
+         */
+        public record Dns(InetSocketAddress server, String name) implements Target {}
+
         @Override
         public CheckConfig withoutWeight() {
             return new CheckConfig(name, target, interval, timeout, rise, fall, 0, false);

@@ -160,11 +160,9 @@ public record InitConfigFile(
     private static String swarmTracking() {
         return """
 
-                    # Once this node is in a Swarm, the address leaves it when Docker is down, or the node is drained or not ready.
+                    # Once this node is in a Swarm, the address leaves it when Docker is down, or the node is drained or not ready,
+                    # or when a published port answers only on other nodes.
                     track.swarm = auto
-                    # Better, in a Swarm: name a published port. After a boot, a node then takes the address only when its service answers.
-                    #track.swarm { ports = ["tcp:80"] }
-
                     # A node that comes back takes the address again within seconds. If its services need longer to start:
                     #preempt-delay = 1m
                 """;

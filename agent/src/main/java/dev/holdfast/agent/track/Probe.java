@@ -52,14 +52,14 @@ sealed interface Probe permits Probe.Configured, InterfaceProbe, SwarmProbe {
     static Probe of(TrackerConfig config, BooleanSupplier mayForce) {
         return switch (config.withoutWeight()) {
             case ScriptConfig script -> new ScriptProbe(script, mayForce);
-            case CheckConfig check -> new TcpHttpProbe(check);
+            case CheckConfig check -> new CheckProbe(check);
             case FileConfig file -> new FileProbe(file);
             case ProcessConfig process -> new ProcessProbe(process);
         };
     }
 
     /** A probe that takes its name and timing from a {@link TrackerConfig}. */
-    sealed interface Configured extends Probe permits ScriptProbe, TcpHttpProbe, FileProbe, ProcessProbe {
+    sealed interface Configured extends Probe permits ScriptProbe, CheckProbe, FileProbe, ProcessProbe {
         TrackerConfig config();
 
         @Override

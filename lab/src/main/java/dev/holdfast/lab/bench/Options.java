@@ -17,7 +17,7 @@ import java.util.Optional;
  */
 record Options(Suite suite, boolean quick, Optional<Path> json, List<String> only) {
     static final String USAGE = """
-            usage: ./dev bench vrrp|heal [--quick] [--json FILE] [--only FIGURE,...]
+            usage: ./dev bench vrrp|address|heal [--quick] [--json FILE] [--only FIGURE,...]
               --quick   fewer and shorter trials: a first impression
               --json    write everything that was measured to this file as well
               --only    measure these figures alone: %s
@@ -33,7 +33,7 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
         Deque<String> rest = new ArrayDeque<>(arguments);
         Suite suite = Optional.ofNullable(rest.poll())
                 .flatMap(Suite::of)
-                .orElseThrow(() -> new IllegalArgumentException("the benches are vrrp and heal"));
+                .orElseThrow(() -> new IllegalArgumentException("the benches are vrrp, address and heal"));
         boolean quick = false;
         Optional<Path> json = Optional.empty();
         List<String> only = List.of();

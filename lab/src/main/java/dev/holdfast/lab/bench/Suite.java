@@ -10,6 +10,8 @@ import java.util.Optional;
 enum Suite {
     /** The protocol: who owns the address, how soon, at what cost. */
     VRRP,
+/** An address that follows a container: by a label, and by a check script. */
+ADDRESS,
     /** Swarms that lose managers: Holdfast, and a notify script that forces a new cluster when it sees no leader. */
     HEAL;
 
@@ -43,6 +45,7 @@ enum Suite {
                         new ManagersLost(3, 2),
                         new ShopOutage(ShopEvent.TWO_OFF),
                         new ShopOutage(ShopEvent.PARTITION));
+            case ADDRESS -> List.of(new ServiceAddress());
         };
     }
 

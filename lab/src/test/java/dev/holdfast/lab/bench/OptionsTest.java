@@ -33,7 +33,7 @@ class OptionsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "swarm | the benches are vrrp and heal",
+                "swarm | the benches are vrrp, address and heal",
                 "vrrp --fast | unknown: --fast",
                 "vrrp --json | --json wants a value",
                 "heal --only memory | bench heal has no figure 'memory'",

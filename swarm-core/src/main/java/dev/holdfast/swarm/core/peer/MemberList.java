@@ -16,10 +16,11 @@ import java.util.stream.Stream;
  *
  * @param entries by name, with the forgotten hosts
  * @param signing never goes back
+ * @param addresses what labels may name, with the addresses that were taken back
  */
-public record MemberList(List<Member> entries, Signing signing) {
+public record MemberList(List<Member> entries, Signing signing, List<AllowedAddress> addresses) {
     /** The list of an agent that knows nobody. */
-    public static final MemberList EMPTY = new MemberList(List.of(), Signing.OFF);
+    public static final MemberList EMPTY = new MemberList(List.of(), Signing.OFF, List.of());
 
     /** The list must fit into one message. Further names are ignored. */
     public static final int MAX_ENTRIES = 128;
@@ -42,7 +43,30 @@ public record MemberList(List<Member> entries, Signing signing) {
             }
         }
         entries = List.copyOf(byName.values());
-    }
+SortedMap<String, AllowedAddress> byAddress = new TreeMap<>();
+for (AllowedAddress entry : addresses) {
+ if (byAddress.size() < MAX_ENTRIES || byAddress.containsKey(entry.address())) { byAddress.merge(entry.address(), entry, AllowedAddress::merge); }
+}
+addresses = List.copyOf(byAddress.values());
+}
+
+/** {@return the addresses that labels may name} */
+public List<AllowedAddress> allowed() { return addresses.stream().filter(AllowedAddress::present).limit(AllowedAddress.MAX).toList(); }
+
+/** {@return whether labels may name this address} */
+public boolean allows(InetAddress address) { return allowed().stream().anyMatch(entry -> entry.address().equals(address.getHostAddress())); }
+
+/** {@return the list in which labels may name this address, unless it is full} */
+public MemberList allow(InetAddress address, int routerId) { return allows(address) || allowed().size() == AllowedAddress.MAX ? this : toggle(address, routerId); }
+
+/** {@return the list in which they may not} */
+public MemberList disallow(InetAddress address) { return allows(address) ? toggle(address, 1) : this; }
+
+private MemberList toggle(InetAddress address, int routerId) {
+ String text = address.getHostAddress();
+ long generation = addresses.stream().filter(entry -> entry.address().equals(text)).mapToLong(AllowedAddress::generation).findFirst().orElse(0);
+ return merge(new MemberList(List.of(), signing, List.of(new AllowedAddress(text, routerId, generation + 1))));
+}
 
     /** {@return the entries that are not forgotten} */
     public List<Member> members() {
@@ -73,7 +97,7 @@ public record MemberList(List<Member> entries, Signing signing) {
     /** {@return the newest of both lists} */
     public MemberList merge(MemberList other) {
         return new MemberList(
-                        Stream.concat(entries.stream(), other.entries.stream()).toList(), signing)
+                        Stream.concat(entries.stream(), other.entries.stream()).toList(), signing, Stream.concat(addresses.stream(), other.addresses.stream()).toList())
                 .atLeast(other.signing);
     }
 
@@ -118,12 +142,12 @@ public record MemberList(List<Member> entries, Signing signing) {
     }
 
     private MemberList with(Member entry) {
-        return merge(new MemberList(List.of(entry), signing));
+        return merge(new MemberList(List.of(entry), signing, List.of()));
     }
 
     /** {@return the list at this step of signing, unless it is further} */
     public MemberList atLeast(Signing step) {
-        return step.compareTo(signing) > 0 ? new MemberList(entries, step) : this;
+        return step.compareTo(signing) > 0 ? new MemberList(entries, step, addresses) : this;
     }
 
     /** {@return the list that requires signed adverts, once all members send them} */
@@ -166,6 +190,6 @@ public record MemberList(List<Member> entries, Signing signing) {
 
     /** {@return the list with all changes confirmed, without a count} */
     public MemberList confirm() {
-        return new MemberList(entries.stream().map(Member::confirm).toList(), signing);
+        return new MemberList(entries.stream().map(Member::confirm).toList(), signing, addresses);
     }
 }

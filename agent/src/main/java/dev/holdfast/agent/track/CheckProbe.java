@@ -26,10 +26,10 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Checks a service by TCP or HTTP. The timeout covers everything from the DNS lookup to the last byte of the response.
+ * Checks a service by TCP, HTTP or DNS. The timeout covers everything from the DNS lookup to the last byte of the response.
  * The probe reports a result by then, but the next check starts only after this one has ended.
  */
-record TcpHttpProbe(CheckConfig config) implements Probe.Configured {
+record CheckProbe(CheckConfig config) implements Probe.Configured {
     /** A health page is small. A larger response comes from the wrong service. */
     private static final long MAX_BODY = 1 << 20;
 
@@ -37,7 +37,8 @@ record TcpHttpProbe(CheckConfig config) implements Probe.Configured {
     public void check(Consumer<ProbeResult> outcome) throws InterruptedException {
         Callable<ProbeResult> attempt = switch (config.target()) {
             case CheckConfig.Http http -> () -> get(http);
-            case CheckConfig.Tcp tcp -> () -> connect(tcp.endpoint());
+            case CheckConfig.Tcp tcp -> () -> connect(resolve(tcp.endpoint()));
+case CheckConfig.Dns dns -> () -> DnsQuery.ask(resolve(dns.server()), dns.name());
         };
         FutureTask<ProbeResult> task = new FutureTask<>(attempt);
         // Use a separate thread: a DNS lookup can't be interrupted, and must not delay the result.
@@ -57,12 +58,15 @@ record TcpHttpProbe(CheckConfig config) implements Probe.Configured {
         worker.join();
     }
 
-    private static ProbeResult connect(InetSocketAddress endpoint) throws IOException {
+    private static InetSocketAddress resolve(InetSocketAddress endpoint) throws UnknownHostException {
         InetSocketAddress resolved = new InetSocketAddress(endpoint.getHostString(), endpoint.getPort());
         if (resolved.isUnresolved()) {
             throw new UnknownHostException(endpoint.getHostString());
         }
-        // An interrupt at the deadline closes the socket of a virtual thread: it needs no time-out of its own.
+        return resolved; }
+
+private static ProbeResult connect(InetSocketAddress resolved) throws IOException {
+// An interrupt at the deadline closes the socket of a virtual thread: it needs no time-out of its own.
         try (Socket socket = new Socket()) {
             socket.connect(resolved);
             return ProbeResult.of(true, "connected");

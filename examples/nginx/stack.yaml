@@ -1,0 +1,23 @@
+# nginx on every node, behind an address of its own.
+#   sudo holdfast address allow 10.0.0.80
+#   ADDRESS=10.0.0.80 docker stack deploy -c stack.yaml site
+version: "3.8"
+services:
+  nginx:
+    image: ${IMAGE:-nginx:alpine}
+    hostname: "{{.Node.Hostname}}"
+    labels:
+      holdfast.address: ${ADDRESS:?the allowed address}
+    ports:
+      - { target: 80, published: 80, mode: host }
+    configs:
+      - { source: nginx, target: /etc/nginx/nginx.conf }
+    healthcheck:
+      test: [CMD, wget, -qO, /dev/null, "http://127.0.0.1/"]
+      interval: 3s
+    stop_signal: SIGQUIT
+    deploy:
+      mode: global
+configs:
+  nginx:
+    file: nginx.conf

@@ -1,0 +1,72 @@
+package dev.holdfast.lab;
+
+import java.time.Duration;
+import java.nio.file.Files;
+import java.util.List;
+import java.nio.file.Path;
+/** Runs the files under {@code examples}. No registry can be asked, so the images are made of this machine's nginx and dnsmasq. */
+public final class Examples {
+    /** The address that the examples claim. */
+    public static final String ADDRESS = "10.77.0.80";
+    /** The service of the nginx example. */
+    public static final String NGINX = "site_nginx";
+
+    private static final String NGINX_IMAGE = "localhost:9/nginx";
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
+    private Examples() {}
+
+    /** Deploys the stack at the first engine, and waits until it is healthy on all. */
+    public static void deployNginx(List<Dockerd> engines) {
+        engines.forEach(engine -> makeImage(engine, "nginx", NGINX_IMAGE, "-c 'CMD [\"nginx\", \"-g\", \"daemon off;\"]'"));
+        shell(engines.getFirst(), "IMAGE=" + NGINX_IMAGE + " docker stack deploy --resolve-image never -c " + file("examples/nginx/stack.yaml") + " site");
+        engines.forEach(Examples::awaitHealthy);
+    }
+
+    /** Starts the name server with Compose, and waits until it is healthy. */
+    public static void composeDnsmasq(Dockerd engine) {
+        makeImage(engine, "dnsmasq", "example-dnsmasq", "");
+        shell(engine, "docker-compose -f " + file("examples/dnsmasq/compose.yaml") + " up -d --no-build");
+        awaitHealthy(engine);
+    }
+
+    /** {@return the id of the example's container, once it is healthy} */
+    public static String awaitHealthy(Dockerd engine) {
+        return Await.value("a healthy container on " + engine.host(), LIMIT, () -> engine.get("/containers/json").valueStream()
+                .filter(container -> container.path("Status").asText().contains("(healthy)"))
+                .map(container -> container.path("Id").asText())
+                .findFirst()
+                .orElse(null));
+    }
+
+    /** Kills a program behind the engine's back: {@code docker kill} would announce it. */
+    public static void crash(Dockerd engine, String program) {
+        ProcessHandle.of(engine.process().pid()).orElseThrow().descendants()
+                .filter(process -> process.info().command().orElse("").endsWith("/" + program))
+                .toList()
+                .forEach(ProcessHandle::destroyForcibly);
+    }
+
+    private static void makeImage(Dockerd engine, String program, String image, String options) {
+        shell(engine, """
+            cp -a engine/root %1$s && cd %1$s
+            program=$(PATH=$PATH:/usr/sbin:%4$s command -v %1$s)
+            cp "$program" bin
+            cp -L --parents $(ldd "$program" | grep -o '/[^ ]*') .
+            ln -s busybox bin/wget
+            mkdir -p etc run var/run var/log/nginx var/lib/nginx
+            printf 'root:x:0:0::/:\\nnobody:x:65534:65534::/:\\n' >etc/passwd
+            printf 'root:x:0:\\nnogroup:x:65534:\\n' >etc/group
+            tar -c . | docker import %3$s - %2$s
+            """.formatted(program, image, options, file("lab/target/nginx/usr/sbin")));
+    }
+
+    private static void shell(Dockerd engine, String script) {
+        engine.host().exec(LIMIT, "env", "DOCKER_HOST=" + engine.url(), "ADDRESS=" + ADDRESS, "sh", "-ec", script);
+    }
+
+    /** Tests run in the module's folder, the bench in the clone's. */
+    private static Path file(String name) {
+        return Path.of(Files.isDirectory(Path.of("examples")) ? "." : "..", name).toAbsolutePath();
+    }
+}

@@ -1,0 +1,99 @@
+package dev.holdfast.lab;
+
+import java.util.Collections;
+import java.util.function.Consumer;
+import java.time.Duration;
+import java.util.List;
+/** The nginx example on two managers and a worker, a client of it, and what can happen to it. */
+public final class NginxSite {
+    private static final Duration LIMIT = Duration.ofMinutes(3);
+
+    private final SwarmCluster cluster;
+    private final Dockerd manager;
+    private final ShortRequests client;
+
+    /** Starts the Swarm, the service and the client. Nobody has the address yet. */
+    public NginxSite(Lab lab) {
+        cluster = SwarmCluster.start(lab, 2, 1);
+        manager = cluster.managers().getFirst();
+        manager.docker("service", "rm", "web");
+        Examples.deployNginx(cluster.engines());
+        client = new ShortRequests(cluster.gateway(), Examples.ADDRESS);
+        lab.closeWithLab(client);
+    }
+
+    /** {@return the engines, managers first} */
+    public List<Dockerd> engines() {
+        return cluster.engines();
+    }
+
+    /** {@return the client} */
+    public ShortRequests client() {
+        return client;
+    }
+
+    /** Starts an agent on each host, and allows the address. They do not heal, so that a lost quorum stays lost. */
+    public List<AgentProcess> startAgents() {
+        AgentCluster joined = new AgentCluster();
+        List<AgentProcess> agents = engines().stream().map(engine -> joined.add(engine, "holdfast.swarm.heal.policy = observe\n")).toList();
+        agents.getFirst().command("address", "allow", Examples.ADDRESS);
+        return agents;
+    }
+
+    /** {@return the engine whose nginx serves the client} */
+    public Dockerd holder() {
+        return Await.value("a page", LIMIT, () -> engines().stream().filter(engine -> client.page().startsWith(engine.host().name() + " ")).findFirst().orElse(null));
+    }
+
+    /** Crashes the nginx that serves. */
+    public ShortRequests.Tally crash() {
+        return client.during(() -> Examples.crash(holder(), "nginx"));
+    }
+
+    /** Replaces each task, one after the other. */
+    public ShortRequests.Tally update() {
+        List<String> old = awaitWhole();
+        return client.during(() -> {
+            manager.docker("service", "update", "--detach", "--no-resolve-image", "--force", Examples.NGINX);
+            Await.until("new tasks", LIMIT, () -> Collections.disjoint(old, awaitWhole()));
+        });
+    }
+
+    /** Drains the node that serves, and makes it active again. */
+    public ShortRequests.Tally drain() {
+        awaitWhole();
+        return client.during(() -> {
+            Dockerd drained = holder();
+            manager.docker("node", "update", "--availability", "drain", drained.host().name());
+            Await.until("the task to end", LIMIT, () -> drained.get("/containers/json").isEmpty());
+            manager.docker("node", "update", "--availability", "active", drained.host().name());
+            awaitWhole();
+        });
+    }
+
+    /** Stops and starts each host in turn, in systemd's order: the VRRP program stops before Docker. */
+    public ShortRequests.Tally reboot(Consumer<Host> stop, Consumer<Host> start) {
+        awaitWhole();
+        return client.during(() -> engines().forEach(engine -> {
+            stop.accept(engine.host());
+            engine.stop();
+            engine.relaunch(cluster.lab());
+            start.accept(engine.host());
+            cluster.awaitWhole(LIMIT);
+            awaitWhole();
+        }));
+    }
+
+    /** Cuts off a manager that does not serve. */
+    public void loseQuorum() {
+        awaitWhole();
+        List<Dockerd> managers = holder().equals(manager) ? cluster.managers() : cluster.managers().reversed();
+        managers.getLast().host().link().cut();
+        Await.until("the quorum to be lost", LIMIT, () -> managers.getFirst().get("/info").at("/Swarm/Error").asText().contains("does not have a leader"));
+    }
+
+    /** {@return the containers, once each host has a healthy one} */
+    public List<String> awaitWhole() {
+        return engines().stream().map(Examples::awaitHealthy).toList();
+    }
+}

@@ -1,0 +1,78 @@
+package dev.holdfast.lab;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.concurrent.locks.LockSupport;
+/** A client that asks for a page about 200 times a second, each time on a new connection, and never retries. */
+public final class ShortRequests implements AutoCloseable {
+    private static final Duration PERIOD = Duration.ofMillis(5);
+    /** TCP repeats a lost SYN after a second. Such a request counts as failed. */
+    private static final Duration LIMIT = Duration.ofMillis(900);
+
+    private final AtomicLong served = new AtomicLong();
+    private final AtomicLong failed = new AtomicLong();
+    private final AtomicLong longestGapNanos = new AtomicLong();
+    private final AtomicLong servedAtNanos = new AtomicLong(System.nanoTime());
+    private volatile String page = "";
+    private volatile boolean closed;
+
+    /** Begins to ask port 80 of the address. */
+    public ShortRequests(Host client, String address) {
+        InetSocketAddress server = new InetSocketAddress(InetAddress.ofLiteral(address), 80);
+        // Threads inherit the network namespace. A request that hangs must not delay the next.
+        client.call(() -> Thread.ofPlatform().daemon().start(() -> {
+            try (ExecutorService threads = Executors.newCachedThreadPool()) {
+                while (!closed) {
+                    threads.execute(() -> ask(server));
+                    LockSupport.parkNanos(PERIOD.toNanos());
+                }
+            }
+        }));
+    }
+
+    private void ask(InetSocketAddress server) {
+        try {
+            String body = Http.get(server, "/", LIMIT).body().strip();
+            long now = System.nanoTime();
+            longestGapNanos.accumulateAndGet(now - servedAtNanos.getAndSet(now), Math::max);
+            page = body;
+            served.incrementAndGet();
+        } catch (IOException e) {
+            failed.incrementAndGet();
+        }
+    }
+
+    /** What the client has seen in some time. */
+    public record Tally(long served, long failed, Duration longestGap) {}
+
+    /** {@return what the client sees during an event, and until its last requests have ended} */
+    public Tally during(Runnable event) {
+        awaitAnswers();
+        long servedBefore = served.get();
+        long failedBefore = failed.get();
+        longestGapNanos.set(0);
+        event.run();
+        awaitAnswers();
+        return new Tally(served.get() - servedBefore, failed.get() - failedBefore, Duration.ofNanos(longestGapNanos.get()));
+    }
+
+    private void awaitAnswers() {
+        long enough = served.get() + 2 * LIMIT.dividedBy(PERIOD);
+        Await.until("answers for the client", Duration.ofMinutes(1), () -> served.get() >= enough);
+    }
+
+    /** {@return the latest page} */
+    public String page() {
+        return page;
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+    }
+}

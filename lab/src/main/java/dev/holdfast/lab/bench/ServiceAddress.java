@@ -1,0 +1,108 @@
+package dev.holdfast.lab.bench;
+
+import dev.holdfast.lab.AgentProcess;
+import java.util.ArrayList;
+import java.util.function.Consumer;
+import dev.holdfast.lab.Examples;
+import java.util.HashMap;
+import dev.holdfast.lab.Host;
+import dev.holdfast.lab.Keepalived;
+import dev.holdfast.lab.Lab;
+import java.util.List;
+import java.util.Map;
+import dev.holdfast.lab.NginxSite;
+import java.util.Objects;
+import dev.holdfast.lab.ShortRequests;
+import java.util.stream.Stream;
+import java.util.function.Supplier;
+import dev.holdfast.lab.SwarmCluster;
+/** What a client of the nginx example sees when the container under the address goes away. */
+record ServiceAddress() implements Figure {
+    @Override
+    public String key() {
+        return "service-address";
+    }
+
+    @Override
+    public String title() {
+        return "nginx on three nodes, 200 short requests a second; keepalived checks every 2 s, fall 2";
+    }
+
+    @Override
+    public List<Metric> metrics() {
+        Goal rare = new Goal.AtMost(1);
+        return List.of(
+                new Metric("crash-p50", "crash: served again, p50", "ms", new Goal.ShareOfTheirs(0.25)),
+                new Metric("crash-max", "crash: served again, max", "ms", new Goal.AtMost(1000)),
+                new Metric("update", "rolling update: failed of 10,000", "", rare),
+                new Metric("drain", "drain: failed of 10,000", "", rare),
+                new Metric("reboot", "reboot of each host: failed of 10,000", "", rare),
+                new Metric("no-quorum", "crash without a quorum: served again", "ms", new Goal.AtMost(1000)));
+    }
+
+    @Override
+    public Map<String, Reading> measure(Contender contender, Plan plan) {
+        try (Lab lab = Lab.create("bench")) {
+            NginxSite site = new NginxSite(lab);
+            Supplier<ShortRequests.Tally> reboot = contender == Contender.HOLDFAST ? startAgents(site) : startKeepalived(site);
+            List<Double> gaps = new ArrayList<>();
+            for (int i = 0; i < plan.handOvers(); i++) {
+                site.awaitWhole();
+                gaps.add((double) site.crash().longestGap().toMillis());
+            }
+            Map<String, Reading> readings = new HashMap<>();
+            readings.put("crash-p50", Reading.of(Percentiles.of(gaps, 50), gaps));
+            readings.put("crash-max", Reading.of(Percentiles.of(gaps, 100)));
+            readings.put("update", failures(site::update, plan.kills()));
+            readings.put("drain", failures(site::drain, plan.kills()));
+            readings.put("reboot", failures(reboot, 1));
+            site.loseQuorum();
+            readings.put("no-quorum", Reading.of((double) site.crash().longestGap().toMillis()));
+            return readings;
+        }
+    }
+
+    private static Reading failures(Supplier<ShortRequests.Tally> event, int times) {
+        List<ShortRequests.Tally> tallies = Stream.generate(event).limit(times).toList();
+        long failed = tallies.stream().mapToLong(ShortRequests.Tally::failed).sum();
+        long all = failed + tallies.stream().mapToLong(ShortRequests.Tally::served).sum();
+        return Reading.of(10_000.0 * failed / all).noting(failed + " of " + all);
+    }
+
+    /** {@return how to reboot the hosts} */
+    private static Supplier<ShortRequests.Tally> startAgents(NginxSite site) {
+        List<AgentProcess> agents = site.startAgents();
+        List<Host> hosts = SwarmCluster.hosts(site.engines());
+        return () -> site.reboot(host -> agents.get(hosts.indexOf(host)).terminate(), host -> agents.get(hosts.indexOf(host)).restart());
+    }
+
+    /** {@return how to reboot the hosts} Like a service's address in Holdfast, it does not preempt. */
+    private static Supplier<ShortRequests.Tally> startKeepalived(NginxSite site) {
+        List<Host> hosts = SwarmCluster.hosts(site.engines());
+        Map<Host, Keepalived> running = new HashMap<>();
+        Consumer<Host> start = host -> running.put(host, Keepalived.launch(host, """
+            global_defs {
+              script_user root
+            }
+            vrrp_script nginx {
+              script "/usr/bin/curl -sf -m 1 --noproxy 127.0.0.1 -o /dev/null http://127.0.0.1/"
+              interval 2
+              fall 2
+            }
+            vrrp_instance VI_1 {
+              interface %s
+              virtual_router_id 80
+              priority %d
+              nopreempt
+              virtual_ipaddress {
+                %s
+              }
+              track_script {
+                nginx
+              }
+            }
+            """.formatted(host.interfaceName(), 100 - 10 * hosts.indexOf(host), Examples.ADDRESS)));
+        hosts.forEach(start);
+        return () -> site.reboot(host -> Objects.requireNonNull(running.get(host)).stop(), start);
+    }
+}

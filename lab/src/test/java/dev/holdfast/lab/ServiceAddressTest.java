@@ -1,0 +1,110 @@
+package dev.holdfast.lab;
+
+import java.time.Duration;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import static dev.holdfast.lab.AgentCluster.VIP;
+import static dev.holdfast.lab.Examples.ADDRESS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Addresses follow services, with what init and join write, and with the examples as they are shipped. */
+@EndToEnd
+@Execution(ExecutionMode.CONCURRENT)
+class ServiceAddressTest {
+    private static final Duration SOON = Duration.ofSeconds(90);
+    /** Longer than the agents take to move the address for a silent port. */
+    private static final Duration WATCH = Duration.ofSeconds(20);
+
+    @Test
+    void dnsmasqHasItsAddressWithoutASwarm(Lab lab) {
+        Host client = lab.gateway();
+        Dockerd a = Dockerd.launch(lab.host("a"), lab);
+        Dockerd b = Dockerd.launch(lab.host("b"), lab);
+        AgentCluster joined = new AgentCluster();
+        AgentProcess first = joined.add(a, "holdfast.vrrp { checks.dns { dns = nas.home.arpa, weight = 1 }, instances.VI_1.track.checks = [dns] }");
+        Stream.of(a, b).parallel().forEach(engine -> {
+            engine.awaitReady();
+            Examples.composeDnsmasq(engine);
+        });
+        first.process().awaitLine("nas.home.arpa resolves", SOON);
+        awaitStatus(first, "sudo holdfast address allow " + ADDRESS);
+        assertThat(lab.holders(ADDRESS)).isEmpty();
+        assertThat(first.tryCommand("address", "allow", Lab.GATEWAY).err()).contains("address-in-use");
+        assertThat(first.tryCommand("address", "allow", "10.77.0.255").err()).contains("other-network");
+
+        first.command("address", "allow", ADDRESS);
+        awaitNameServer(a, client, lab);
+        AgentProcess second = joined.add(b, "");
+        Await.until("two ready hosts", SOON, () -> second.metric("holdfast_address_ready_hosts", "address", ADDRESS, "service", "dns") == 2);
+        a.docker("stop", Examples.awaitHealthy(a));
+        awaitNameServer(b, client, lab);
+        assertThat(lab.holders(VIP)).containsExactly(a.host());
+        assertThat(first.tryCommand("status").out()).contains(ADDRESS).doesNotContain("FAULT");
+
+        first.command("address", "remove", ADDRESS);
+        Await.until("the address to go", SOON, () -> lab.holders(ADDRESS).isEmpty());
+    }
+
+    private static void awaitNameServer(Dockerd engine, Host client, Lab lab) {
+        lab.awaitSoleHolder(engine.host(), ADDRESS, SOON);
+        assertThat(client.exec("busybox", "nslookup", "-type=a", "nas.home.arpa.", ADDRESS)).contains("10.0.0.20");
+        String container = Examples.awaitHealthy(engine);
+        Await.until("the client in the log", SOON, () -> Command.run("docker", "-H", engine.url(), "logs", container).err().contains("from " + client.address()));
+    }
+
+    private static void awaitStatus(AgentProcess agent, String text) {
+        Await.until(text + " in the status", SOON, () -> agent.cluster().toString().contains(text));
+    }
+
+    @Test
+    @Tag("soak")
+    void nginxKeepsItsClientsAndItsAddress(Lab lab) {
+        NginxSite site = new NginxSite(lab);
+        List<AgentProcess> agents = site.startAgents();
+        Dockerd manager = site.engines().getFirst();
+        Swarm.createWebService(manager, "rival", List.of("--mode", "global", "--container-label", "holdfast.address=" + ADDRESS));
+        Swarm.createWebService(manager, "slip", List.of("--replicas", "0", "--label", "holdfast.address=" + ADDRESS));
+        awaitStatus(agents.getFirst(), "address-claimed-twice");
+        awaitStatus(agents.getFirst(), "address-label-misplaced");
+
+        // Each of up to three moves can cut the request that is under way.
+        assertThat(site.update().failed()).isLessThanOrEqualTo(3);
+        assertThat(site.client().page()).endsWith(" sees " + Lab.GATEWAY);
+        assertThat(site.drain().failed()).isLessThanOrEqualTo(1);
+
+        site.loseQuorum();
+        Dockerd crashed = site.holder();
+site.crash();
+assertThat(site.holder()).isNotSameAs(crashed);
+    }
+
+    @Test
+    @Tag("soak")
+    void theAddressLeavesAHostWhosePortOnlyItselfCanReach(Lab lab) {
+        SwarmCluster cluster = SwarmCluster.start(lab, 1, 1);
+        Dockerd manager = cluster.managers().getFirst();
+        Host worker = cluster.workers().getFirst().host();
+        Swarm.createWebService(manager, "page", Swarm.AT_PORT_80_OF_EACH_HOST);
+        AgentCluster joined = new AgentCluster();
+        AgentProcess preferred = joined.add(manager, "");
+        joined.add(cluster.workers().getFirst(), "");
+        lab.awaitSoleHolder(manager.host(), VIP, SOON);
+
+        manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=0");
+        lab.awaitSoleHolder(worker, VIP, SOON);
+        awaitStatus(preferred, "port 80");
+
+        preferred.terminate();
+        preferred.restart();
+        Await.holdsFor("the address stays away", WATCH, () -> !preferred.log().contains("Entering MASTER"));
+        manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=1");
+        lab.awaitSoleHolder(manager.host(), VIP, SOON);
+
+        List.of(manager.host(), worker).forEach(host -> host.exec("sysctl", "-w", "net.ipv4.ip_forward=0"));
+        Await.holdsFor("a port that is dead everywhere moves nothing", WATCH, () -> lab.holders(VIP).equals(List.of(manager.host())));
+    }
+}
