@@ -2,6 +2,8 @@ package dev.holdfast.agent;
 
 import static dev.holdfast.agent.vrrp.VrrpEngineApi.await;
 
+import dev.holdfast.agent.address.AddressFollower;
+import dev.holdfast.agent.address.ServiceRouters;
 import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cluster.ClusterHost;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
@@ -53,6 +55,7 @@ import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.VrrpEngine;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -115,6 +118,7 @@ public final class Agent {
     private final TransitionLog transitions;
     private final PriorityLog priorityChanges;
     private final Trackers trackers;
+    private final AddressFollower addresses;
     private final VrrpEngineApi engine;
     private final SwarmSupervisor swarm;
     private final ClusterHost cluster;
@@ -157,9 +161,23 @@ public final class Agent {
         this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish, notifier::rivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engines.apply(transitions);
+        this.addresses = new AddressFollower(
+                trackers,
+                transitions::state,
+                (name, now) -> {
+                    var _ = engine.track(name, now);
+                },
+                name -> {
+                    var _ = engine.handOver(Optional.of(name));
+                });
         this.swarm = new SwarmSupervisor(
-                stateDir, mastership, new HealEventForwarder(swarmPolls, timeline), this::otherAgents, this::rivals);
-        this.cluster = new ClusterHost(engine, config, () -> Path.of(configuration.file()), swarm::healer, stateDir);
+                stateDir,
+                mastership,
+                new HealEventForwarder(swarmPolls, timeline, this::followServices),
+                this::otherAgents,
+                this::rivals);
+        this.cluster = new ClusterHost(
+                engine, config, () -> Path.of(configuration.file()), swarm::healer, addresses, stateDir);
         this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::answer, cluster);
     }
 
@@ -487,6 +505,7 @@ public final class Agent {
                             configuration.warnings(),
                             source.fault().or(configuration::refused)),
                     instances.get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).stream()
+                            .filter(vrrp -> !ServiceRouters.isOne(vrrp.spec().name()))
                             .map(vrrp -> new AgentStatus.Instance(
                                     vrrp, trackers.contributions(vrrp.spec().name())))
                             .toList(),
@@ -536,9 +555,16 @@ public final class Agent {
 
     /** Runs on the event loop. */
     private void publish(NotifyEvent transition) {
-        notifier.transition(transition);
-        events.publish(transition);
+        if (!ServiceRouters.isOne(transition.name())) {
+            notifier.transition(transition);
+            events.publish(transition);
+        }
+        swarm.healer().ifPresent(Reconciler::wake);
         stateMayHaveChanged();
+    }
+
+    private void followServices(Following latest) {
+        addresses.follow(latest).ifPresent(news -> swarm.healer().ifPresent(loop -> loop.tell(news)));
     }
 
     private void onPriorityChanged(String instance, EffectivePriority now) {

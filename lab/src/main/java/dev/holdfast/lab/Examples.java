@@ -1,9 +1,10 @@
 package dev.holdfast.lab;
 
-import java.time.Duration;
 import java.nio.file.Files;
-import java.util.List;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
 /** Runs the files under {@code examples}. No registry can be asked, so the images are made of this machine's nginx and dnsmasq. */
 public final class Examples {
     /** The address that the examples claim. */
@@ -18,8 +19,12 @@ public final class Examples {
 
     /** Deploys the stack at the first engine, and waits until it is healthy on all. */
     public static void deployNginx(List<Dockerd> engines) {
-        engines.forEach(engine -> makeImage(engine, "nginx", NGINX_IMAGE, "-c 'CMD [\"nginx\", \"-g\", \"daemon off;\"]'"));
-        shell(engines.getFirst(), "IMAGE=" + NGINX_IMAGE + " docker stack deploy --resolve-image never -c " + file("examples/nginx/stack.yaml") + " site");
+        engines.forEach(
+                engine -> makeImage(engine, "nginx", NGINX_IMAGE, "-c 'CMD [\"nginx\", \"-g\", \"daemon off;\"]'"));
+        shell(
+                engines.getFirst(),
+                "IMAGE=" + NGINX_IMAGE + " docker stack deploy --resolve-image never -c "
+                        + file("examples/nginx/stack.yaml") + " site");
         engines.forEach(Examples::awaitHealthy);
     }
 
@@ -32,16 +37,22 @@ public final class Examples {
 
     /** {@return the id of the example's container, once it is healthy} */
     public static String awaitHealthy(Dockerd engine) {
-        return Await.value("a healthy container on " + engine.host(), LIMIT, () -> engine.get("/containers/json").valueStream()
-                .filter(container -> container.path("Status").asText().contains("(healthy)"))
-                .map(container -> container.path("Id").asText())
-                .findFirst()
-                .orElse(null));
+        return Await.value(
+                "a healthy container on " + engine.host(),
+                LIMIT,
+                () -> engine.get("/containers/json")
+                        .valueStream()
+                        .filter(container -> container.path("Status").asText().contains("(healthy)"))
+                        .map(container -> container.path("Id").asText())
+                        .findFirst()
+                        .orElse(null));
     }
 
     /** Kills a program behind the engine's back: {@code docker kill} would announce it. */
     public static void crash(Dockerd engine, String program) {
-        ProcessHandle.of(engine.process().pid()).orElseThrow().descendants()
+        ProcessHandle.of(engine.process().pid())
+                .orElseThrow()
+                .descendants()
                 .filter(process -> process.info().command().orElse("").endsWith("/" + program))
                 .toList()
                 .forEach(ProcessHandle::destroyForcibly);
@@ -67,6 +78,7 @@ public final class Examples {
 
     /** Tests run in the module's folder, the bench in the clone's. */
     private static Path file(String name) {
-        return Path.of(Files.isDirectory(Path.of("examples")) ? "." : "..", name).toAbsolutePath();
+        return Path.of(Files.isDirectory(Path.of("examples")) ? "." : "..", name)
+                .toAbsolutePath();
     }
 }

@@ -61,7 +61,7 @@ public final class Ingress {
                 .toList();
         cluster.lab().awaitSoleHolder(managers.getFirst().host(), VIP, LIMIT);
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));
-loseForwarding(managers.getFirst(), managers.get(1));
+        loseForwarding(managers.getFirst(), managers.get(1));
 
         try (PageReader client = new PageReader(cluster.gateway(), VIP, WebPages.NAME, Duration.ofMillis(500))) {
             Await.until("the page through " + VIP, LIMIT, client::reads);
@@ -91,18 +91,22 @@ loseForwarding(managers.getFirst(), managers.get(1));
     }
 
     /** Without forwarding, the port answers only its own host. The address must leave, and come back afterwards. */
-private void loseForwarding(Dockerd master, Dockerd next) {
- for (Dockerd holder : List.of(next, master)) {
-  boolean forwards = holder.equals(master);
-  Instant changed = Instant.now();
-  master.host().exec("sysctl", "-w", "net.ipv4.ip_forward=" + (forwards ? 1 : 0));
-  cluster.lab().awaitSoleHolder(holder.host(), VIP, LIMIT);
-  Await.until("the page at " + holder.host(), LIMIT, () -> answers(holder, cluster.managers()));
-  System.out.printf("%-44s %-12s %d%n", "forwarding is " + (forwards ? "on" : "off") + " at " + master.host(), "VIP at " + holder.host(), Duration.between(changed, Instant.now()).toSeconds());
- }
-}
+    private void loseForwarding(Dockerd master, Dockerd next) {
+        for (Dockerd holder : List.of(next, master)) {
+            boolean forwards = holder.equals(master);
+            Instant changed = Instant.now();
+            master.host().exec("sysctl", "-w", "net.ipv4.ip_forward=" + (forwards ? 1 : 0));
+            cluster.lab().awaitSoleHolder(holder.host(), VIP, LIMIT);
+            Await.until("the page at " + holder.host(), LIMIT, () -> answers(holder, cluster.managers()));
+            System.out.printf(
+                    "%-44s %-12s %d%n",
+                    "forwarding is " + (forwards ? "on" : "off") + " at " + master.host(),
+                    "VIP at " + holder.host(),
+                    Duration.between(changed, Instant.now()).toSeconds());
+        }
+    }
 
-/** Waits until each of these hosts leads to the tasks on all of them: by the published port, and by a service name. */
+    /** Waits until each of these hosts leads to the tasks on all of them: by the published port, and by a service name. */
     private void awaitAnswers(String event, List<Dockerd> asked, Instant since) {
         for (Dockerd engine : asked) {
             Await.until(

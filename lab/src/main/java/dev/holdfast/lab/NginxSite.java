@@ -1,9 +1,10 @@
 package dev.holdfast.lab;
 
-import java.util.Collections;
-import java.util.function.Consumer;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.Consumer;
+
 /** The nginx example on two managers and a worker, a client of it, and what can happen to it. */
 public final class NginxSite {
     private static final Duration LIMIT = Duration.ofMinutes(3);
@@ -35,14 +36,22 @@ public final class NginxSite {
     /** Starts an agent on each host, and allows the address. They do not heal, so that a lost quorum stays lost. */
     public List<AgentProcess> startAgents() {
         AgentCluster joined = new AgentCluster();
-        List<AgentProcess> agents = engines().stream().map(engine -> joined.add(engine, "holdfast.swarm.heal.policy = observe\n")).toList();
+        List<AgentProcess> agents = engines().stream()
+                .map(engine -> joined.add(engine, "holdfast.swarm.heal.policy = observe\n"))
+                .toList();
         agents.getFirst().command("address", "allow", Examples.ADDRESS);
         return agents;
     }
 
     /** {@return the engine whose nginx serves the client} */
     public Dockerd holder() {
-        return Await.value("a page", LIMIT, () -> engines().stream().filter(engine -> client.page().startsWith(engine.host().name() + " ")).findFirst().orElse(null));
+        return Await.value(
+                "a page",
+                LIMIT,
+                () -> engines().stream()
+                        .filter(engine -> client.page().startsWith(engine.host().name() + " "))
+                        .findFirst()
+                        .orElse(null));
     }
 
     /** Crashes the nginx that serves. */
@@ -64,9 +73,14 @@ public final class NginxSite {
         awaitWhole();
         return client.during(() -> {
             Dockerd drained = holder();
-            manager.docker("node", "update", "--availability", "drain", drained.host().name());
-            Await.until("the task to end", LIMIT, () -> drained.get("/containers/json").isEmpty());
-            manager.docker("node", "update", "--availability", "active", drained.host().name());
+            manager.docker(
+                    "node", "update", "--availability", "drain", drained.host().name());
+            Await.until(
+                    "the task to end",
+                    LIMIT,
+                    () -> drained.get("/containers/json").isEmpty());
+            manager.docker(
+                    "node", "update", "--availability", "active", drained.host().name());
             awaitWhole();
         });
     }
@@ -87,9 +101,18 @@ public final class NginxSite {
     /** Cuts off a manager that does not serve. */
     public void loseQuorum() {
         awaitWhole();
-        List<Dockerd> managers = holder().equals(manager) ? cluster.managers() : cluster.managers().reversed();
+        List<Dockerd> managers = holder().equals(manager)
+                ? cluster.managers()
+                : cluster.managers().reversed();
         managers.getLast().host().link().cut();
-        Await.until("the quorum to be lost", LIMIT, () -> managers.getFirst().get("/info").at("/Swarm/Error").asText().contains("does not have a leader"));
+        Await.until(
+                "the quorum to be lost",
+                LIMIT,
+                () -> managers.getFirst()
+                        .get("/info")
+                        .at("/Swarm/Error")
+                        .asText()
+                        .contains("does not have a leader"));
     }
 
     /** {@return the containers, once each host has a healthy one} */

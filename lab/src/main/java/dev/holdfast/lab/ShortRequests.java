@@ -1,13 +1,14 @@
 package dev.holdfast.lab;
 
-import java.util.concurrent.atomic.AtomicLong;
-import java.time.Duration;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+
 /** A client that asks for a page about 200 times a second, each time on a new connection, and never retries. */
 public final class ShortRequests implements AutoCloseable {
     private static final Duration PERIOD = Duration.ofMillis(5);
@@ -58,7 +59,8 @@ public final class ShortRequests implements AutoCloseable {
         longestGapNanos.set(0);
         event.run();
         awaitAnswers();
-        return new Tally(served.get() - servedBefore, failed.get() - failedBefore, Duration.ofNanos(longestGapNanos.get()));
+        return new Tally(
+                served.get() - servedBefore, failed.get() - failedBefore, Duration.ofNanos(longestGapNanos.get()));
     }
 
     private void awaitAnswers() {

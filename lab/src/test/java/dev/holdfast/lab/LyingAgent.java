@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.peer.TaskAssignments;
 import java.net.InetAddress;
@@ -109,7 +110,8 @@ final class LyingAgent {
                 new StateVersion(HUGE, Long.MAX_VALUE),
                 false,
                 null,
-                null);
+                null,
+                Serving.NONE);
     }
 
     private List<PeerRequest> requests() {

@@ -1,15 +1,16 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.AgentCluster.VIP;
+import static dev.holdfast.lab.Examples.ADDRESS;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.time.Duration;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import static dev.holdfast.lab.AgentCluster.VIP;
-import static dev.holdfast.lab.Examples.ADDRESS;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Addresses follow services, with what init and join write, and with the examples as they are shipped. */
 @EndToEnd
@@ -25,7 +26,9 @@ class ServiceAddressTest {
         Dockerd a = Dockerd.launch(lab.host("a"), lab);
         Dockerd b = Dockerd.launch(lab.host("b"), lab);
         AgentCluster joined = new AgentCluster();
-        AgentProcess first = joined.add(a, "holdfast.vrrp { checks.dns { dns = nas.home.arpa, weight = 1 }, instances.VI_1.track.checks = [dns] }");
+        AgentProcess first = joined.add(
+                a,
+                "holdfast.vrrp { checks.dns { dns = nas.home.arpa, weight = 1 }, instances.VI_1.track.checks = [dns] }");
         Stream.of(a, b).parallel().forEach(engine -> {
             engine.awaitReady();
             Examples.composeDnsmasq(engine);
@@ -39,7 +42,10 @@ class ServiceAddressTest {
         first.command("address", "allow", ADDRESS);
         awaitNameServer(a, client, lab);
         AgentProcess second = joined.add(b, "");
-        Await.until("two ready hosts", SOON, () -> second.metric("holdfast_address_ready_hosts", "address", ADDRESS, "service", "dns") == 2);
+        Await.until(
+                "two ready hosts",
+                SOON,
+                () -> second.metric("holdfast_address_ready_hosts", "address", ADDRESS, "service", "dns") == 2);
         a.docker("stop", Examples.awaitHealthy(a));
         awaitNameServer(b, client, lab);
         assertThat(lab.holders(VIP)).containsExactly(a.host());
@@ -51,13 +57,20 @@ class ServiceAddressTest {
 
     private static void awaitNameServer(Dockerd engine, Host client, Lab lab) {
         lab.awaitSoleHolder(engine.host(), ADDRESS, SOON);
-        assertThat(client.exec("busybox", "nslookup", "-type=a", "nas.home.arpa.", ADDRESS)).contains("10.0.0.20");
+        assertThat(client.exec("busybox", "nslookup", "-type=a", "nas.home.arpa.", ADDRESS))
+                .contains("10.0.0.20");
         String container = Examples.awaitHealthy(engine);
-        Await.until("the client in the log", SOON, () -> Command.run("docker", "-H", engine.url(), "logs", container).err().contains("from " + client.address()));
+        Await.until(
+                "the client in the log",
+                SOON,
+                () -> Command.run("docker", "-H", engine.url(), "logs", container)
+                        .err()
+                        .contains("from " + client.address()));
     }
 
     private static void awaitStatus(AgentProcess agent, String text) {
-        Await.until(text + " in the status", SOON, () -> agent.cluster().toString().contains(text));
+        Await.until(
+                text + " in the status", SOON, () -> agent.cluster().toString().contains(text));
     }
 
     @Test
@@ -66,7 +79,8 @@ class ServiceAddressTest {
         NginxSite site = new NginxSite(lab);
         List<AgentProcess> agents = site.startAgents();
         Dockerd manager = site.engines().getFirst();
-        Swarm.createWebService(manager, "rival", List.of("--mode", "global", "--container-label", "holdfast.address=" + ADDRESS));
+        Swarm.createWebService(
+                manager, "rival", List.of("--mode", "global", "--container-label", "holdfast.address=" + ADDRESS));
         Swarm.createWebService(manager, "slip", List.of("--replicas", "0", "--label", "holdfast.address=" + ADDRESS));
         awaitStatus(agents.getFirst(), "address-claimed-twice");
         awaitStatus(agents.getFirst(), "address-label-misplaced");
@@ -78,8 +92,8 @@ class ServiceAddressTest {
 
         site.loseQuorum();
         Dockerd crashed = site.holder();
-site.crash();
-assertThat(site.holder()).isNotSameAs(crashed);
+        site.crash();
+        assertThat(site.holder()).isNotSameAs(crashed);
     }
 
     @Test
@@ -105,6 +119,9 @@ assertThat(site.holder()).isNotSameAs(crashed);
         lab.awaitSoleHolder(manager.host(), VIP, SOON);
 
         List.of(manager.host(), worker).forEach(host -> host.exec("sysctl", "-w", "net.ipv4.ip_forward=0"));
-        Await.holdsFor("a port that is dead everywhere moves nothing", WATCH, () -> lab.holders(VIP).equals(List.of(manager.host())));
+        Await.holdsFor(
+                "a port that is dead everywhere moves nothing",
+                WATCH,
+                () -> lab.holders(VIP).equals(List.of(manager.host())));
     }
 }

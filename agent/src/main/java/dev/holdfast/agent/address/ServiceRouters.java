@@ -1,18 +1,19 @@
 package dev.holdfast.agent.address;
 
 import dev.holdfast.swarm.core.peer.AllowedAddress;
-import java.util.ArrayList;
-import java.math.BigInteger;
-import java.util.Comparator;
-import java.time.Duration;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.wire.VrrpVersion;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import dev.holdfast.vrrp.fsm.RouterSettings;
 import java.util.stream.Stream;
-import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.wire.VrrpVersion;
+
 /** Makes a virtual router for each allowed address, after the model of a configured one. Pure. */
 public final class ServiceRouters {
     /** No configured instance has a space in its name. */
@@ -23,8 +24,8 @@ public final class ServiceRouters {
     private ServiceRouters() {}
 
     /** {@return whether an instance was made here} Its FAULT only means that the service runs elsewhere, and its MASTER does not heal. */
-    public static boolean isOne(InstanceSpec spec) {
-        return spec.name().startsWith(PREFIX);
+    public static boolean isOne(String name) {
+        return name.startsWith(PREFIX);
     }
 
     /** {@return the routers, with their models' peers and keys} An address or an id that another instance has gets none. */
@@ -34,14 +35,17 @@ public final class ServiceRouters {
             IpAddress address = IpAddress.parse(entry.address());
             model(configured, address)
                     .map(model -> router(model, address, entry.routerId()))
-                    .filter(made -> all.stream().noneMatch(other -> has(other, address) || other.id().equals(made.id())))
+                    .filter(made -> all.stream()
+                            .noneMatch(
+                                    other -> has(other, address) || other.id().equals(made.id())))
                     .ifPresent(all::add);
         }
         return List.copyOf(all.subList(configured.size(), all.size()));
     }
 
     static boolean has(InstanceSpec spec, IpAddress address) {
-        return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()).anyMatch(vip -> vip.address().equals(address));
+        return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
+                .anyMatch(vip -> vip.address().equals(address));
     }
 
     /** {@return the instance whose address shares the longest prefix with this one} */
@@ -50,7 +54,9 @@ public final class ServiceRouters {
         return configured.stream()
                 .filter(spec -> spec.family() == address.family())
                 .min(Comparator.comparingInt(spec -> spec.addresses().stream()
-                        .mapToInt(vip -> new BigInteger(1, vip.address().toBytes()).xor(wanted).bitLength())
+                        .mapToInt(vip -> new BigInteger(1, vip.address().toBytes())
+                                .xor(wanted)
+                                .bitLength())
                         .min()
                         .orElse(Integer.MAX_VALUE)));
     }
@@ -61,7 +67,10 @@ public final class ServiceRouters {
                 .family(address.family())
                 .priority(Math.min(model.priority(), RouterSettings.OWNER_PRIORITY - 1))
                 // A link that needs more patience, such as Wi-Fi, keeps its pace.
-                .advertInterval(model.downTimerAdverts() > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS ? Duration.ofSeconds(1) : ADVERT_INTERVAL)
+                .advertInterval(
+                        model.downTimerAdverts() > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS
+                                ? Duration.ofSeconds(1)
+                                : ADVERT_INTERVAL)
                 .downTimerAdverts(Math.max(model.downTimerAdverts(), RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS))
                 // Each move resets the open connections.
                 .preempt(false)

@@ -2,8 +2,8 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
-import java.time.Duration;
 import dev.holdfast.vrrp.net.IpAddress;
+import java.time.Duration;
 import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
@@ -17,8 +17,10 @@ record AddressCommand(Output output, boolean allows) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return (allows
-                ? CommonOptions.command("allow", "Lets containers claim an address with the label holdfast.address, on all hosts.")
-                : CommonOptions.command("remove", "Takes that back, on all hosts."))
+                        ? CommonOptions.command(
+                                "allow",
+                                "Lets containers claim an address with the label holdfast.address, on all hosts.")
+                        : CommonOptions.command("remove", "Takes that back, on all hosts."))
                 .addPositional(CommonOptions.argument("ADDRESS", "1", "an IP address, without a prefix length"))
                 .addOption(CommonOptions.runDir());
     }
@@ -31,8 +33,11 @@ record AddressCommand(Output output, boolean allows) implements Subcommand {
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         }
-        var _ = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask(allows ? "address-allow" : "address-remove", Map.of("address", address.toString()));
-        output.out().println(address + (allows ? " is allowed." : " is no longer allowed.") + " The other hosts learn that from this one.");
+        var _ = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
+                .ask(allows ? "address-allow" : "address-remove", Map.of("address", address.toString()));
+        output.out()
+                .println(address + (allows ? " is allowed." : " is no longer allowed.")
+                        + " The other hosts learn that from this one.");
         if (allows) {
             output.out().println("Give the containers the label holdfast.address=" + address);
         }

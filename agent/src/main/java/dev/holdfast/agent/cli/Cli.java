@@ -92,8 +92,8 @@ public final class Cli {
         commands.put("handover", new HandoverCommand(output));
         commands.put("forget", new ForgetCommand(output));
         commands.put("address allow", new AddressCommand(output, true));
-commands.put("address remove", new AddressCommand(output, false));
-commands.put("heal status", new HealStatusCommand(output));
+        commands.put("address remove", new AddressCommand(output, false));
+        commands.put("heal status", new HealStatusCommand(output));
         commands.put("heal observe", new HealPolicyCommand(output, "observe", "Only watches the Swarm."));
         commands.put("heal guarded", new HealPolicyCommand(output, "guarded", "Heals once every witness answers."));
         commands.put(
@@ -231,7 +231,12 @@ commands.put("heal status", new HealStatusCommand(output));
             CommandSpec parent = groups.get(group);
             if (parent == null) {
                 parent = CommonOptions.command(
-                        group, switch (group) { case "address" -> "Addresses that follow a service."; case "heal" -> "Healing of the Swarm."; default -> "Completion in shells."; });
+                        group,
+                        switch (group) {
+                            case "address" -> "Addresses that follow a service.";
+                            case "heal" -> "Healing of the Swarm.";
+                            default -> "Completion in shells.";
+                        });
                 groups.put(group, parent);
                 root.addSubcommand(group, parent);
             }

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.cluster;
 
+import dev.holdfast.agent.address.AddressFollower;
+import dev.holdfast.agent.address.ServiceRouters;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.SharedSettings;
 import dev.holdfast.agent.peers.ClusterAdverts;
@@ -33,6 +35,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +48,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
     private final VrrpEngineApi engine;
     private final Supplier<Path> file;
     private final Supplier<Optional<Reconciler>> healer;
+    private final AddressFollower addresses;
     private final PinnedAgentKeys keys;
     private final Membership membership;
     private HoldfastConfig config;
@@ -57,7 +61,9 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
             HoldfastConfig config,
             Supplier<Path> file,
             Supplier<Optional<Reconciler>> healer,
+            AddressFollower addresses,
             Path stateDir) {
+        this.addresses = addresses;
         this.engine = engine;
         this.config = config;
         this.file = file;
@@ -80,7 +86,15 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
         EngineSpec spec = next.peers().isOn()
                 ? ClusterAdverts.engineSpec(next, list)
                 : next.vrrp().engineSpec();
-        VrrpEngineApi.await(engine.apply(spec, next.vrrp().trackedInstances()), timeout);
+        List<InstanceSpec> ofServices =
+                next.swarm().enabled() ? ServiceRouters.of(spec.instances(), list.allowed()) : List.of();
+        EngineSpec all = new EngineSpec(
+                Stream.concat(spec.instances().stream(), ofServices.stream()).toList(),
+                spec.groups(),
+                spec.startupDelay(),
+                spec.linkDelays());
+        VrrpEngineApi.await(engine.apply(all, next.vrrp().trackedInstances()), timeout);
+        addresses.applied(next, ofServices, list.allowed());
         config = next;
         followed = list;
         running = spec;
@@ -98,11 +112,21 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
             if (running != null
                     && config.peers().isOn()
                     && !list.equals(followed)
-                    && !ClusterAdverts.engineSpec(config, list).equals(running)) {
+                    && !(list.allowed().equals(followed.allowed())
+                            && ClusterAdverts.engineSpec(config, list).equals(running))) {
                 apply(config, ENGINE_TIMEOUT);
             }
             followed = list;
-            cards = NetworkScan.networkCards();
+            cards = NetworkScan.networkCards().stream()
+                    .map(card -> new InterfaceInfo(
+                            card.index(),
+                            card.name(),
+                            card.up(),
+                            card.carrier(),
+                            card.addresses().stream()
+                                    .filter(own -> !list.allows(own.address().toInetAddress()))
+                                    .toList()))
+                    .toList();
         } catch (EngineException | IllegalArgumentException e) {
             LOG.warn("Peers: the adverts can't follow the list of members: {}", e.getMessage());
         }
@@ -153,6 +177,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
     private Set<InetAddress> heard(Function<InstanceStatus, Optional<IpAddress>> sender) {
         try {
             return VrrpEngineApi.await(engine.status(), ENGINE_TIMEOUT).stream()
+                    .filter(instance -> !ServiceRouters.isOne(instance.spec().name()))
                     .flatMap(instance -> sender.apply(instance).stream()
                             .map(host -> onLink(host, instance.spec().interfaceName())))
                     .collect(Collectors.toSet());

@@ -1,11 +1,8 @@
 package dev.holdfast.agent.commands;
 
-import dev.holdfast.agent.address.AddressPermit;
-import java.net.InetAddress;
-import dev.holdfast.vrrp.net.IpAddress;
-import dev.holdfast.agent.peers.Membership;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.address.AddressPermit;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.ReloadResult;
@@ -13,6 +10,7 @@ import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.heal.SwarmSupervisor;
+import dev.holdfast.agent.peers.Membership;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.views.StatusViews;
 import dev.holdfast.agent.vrrp.VrrpEngineApi;
@@ -24,6 +22,8 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.docker.DockerPlacements;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -85,16 +85,17 @@ public final class ControlCommands {
             return JsonNodeFactory.instance.objectNode();
         });
         commands.put("address-allow", request -> {
- IpAddress address = IpAddress.parse(request.path("address").asText());
- Membership members = peers.membership();
- members.allow(address.toInetAddress(), AddressPermit.routerId(address, config.get(), members.list()));
- return JsonNodeFactory.instance.objectNode();
-});
-commands.put("address-remove", request -> {
- peers.membership().disallow(InetAddress.ofLiteral(request.path("address").asText()));
- return JsonNodeFactory.instance.objectNode();
-});
-commands.put("reload", _ -> toJson(reload.get()));
+            IpAddress address = IpAddress.parse(request.path("address").asText());
+            Membership members = peers.membership();
+            members.allow(address.toInetAddress(), AddressPermit.routerId(address, config.get(), members.list()));
+            return JsonNodeFactory.instance.objectNode();
+        });
+        commands.put("address-remove", request -> {
+            peers.membership()
+                    .disallow(InetAddress.ofLiteral(request.path("address").asText()));
+            return JsonNodeFactory.instance.objectNode();
+        });
+        commands.put("reload", _ -> toJson(reload.get()));
         return commands;
     }
 

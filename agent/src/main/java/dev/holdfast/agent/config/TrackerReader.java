@@ -1,6 +1,5 @@
 package dev.holdfast.agent.config;
 
-import java.util.stream.Stream;
 import dev.holdfast.agent.config.HoconSection.Placed;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
 import dev.holdfast.agent.config.TrackConfig.TrackerReference;
@@ -26,6 +25,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Reads the trackers, and the lists in which instances and groups name the ones that they track. */
 final class TrackerReader {
@@ -41,8 +41,8 @@ final class TrackerReader {
     private static final String URL_FORM = "a URL, http://HOST/PATH or https://HOST/PATH, without a user or password";
     private static final String ENDPOINT_FORM = "HOST:PORT with a port 1..65535; IPv6 as [ADDRESS]:PORT";
     private static final String DNS_FORM = "a name to look up: NAME, NAME@SERVER or NAME@SERVER:PORT";
-private static final int MAX_DNS_NAME = 253;
-private static final String STATUS_FORM = "a status 100..599, or two of them as 200..399";
+    private static final int MAX_DNS_NAME = 253;
+    private static final String STATUS_FORM = "a status 100..599, or two of them as 200..399";
     private static final String PATH_FORM = "the absolute path of a file";
     private static final String PROCESS_FORM =
             "a process's name, and parameters if they matter: one string or a list of words";
@@ -126,10 +126,15 @@ private static final String STATUS_FORM = "a status 100..599, or two of them as 
         Optional<URI> url = section.scalar("http", URL_FORM, TrackerReader::url);
         Optional<InetSocketAddress> endpoint = section.scalar("tcp", ENDPOINT_FORM, TrackerReader::endpoint);
         Optional<CheckConfig.Dns> dns = section.scalar("dns", DNS_FORM, TrackerReader::dns);
-List<String> given = Stream.of("http", "tcp", "dns").filter(section::has).toList();
-if (given.size() > 1) { report.fault(FaultReason.CONFLICT, section.path(given.getLast()), "", "only one of http, tcp and dns");
-} else if (given.isEmpty()) { report.fault(FaultReason.MISSING, section.path("http"), "", URL_FORM + "; or tcp = HOST:PORT; or dns = NAME"); }
-CheckConfig.Http http =
+        List<String> given =
+                Stream.of("http", "tcp", "dns").filter(section::has).toList();
+        if (given.size() > 1) {
+            report.fault(FaultReason.CONFLICT, section.path(given.getLast()), "", "only one of http, tcp and dns");
+        } else if (given.isEmpty()) {
+            report.fault(
+                    FaultReason.MISSING, section.path("http"), "", URL_FORM + "; or tcp = HOST:PORT; or dns = NAME");
+        }
+        CheckConfig.Http http =
                 new CheckConfig.Http(url.orElseGet(() -> URI.create("http://localhost/")), 200, 399, true);
         if (section.has("http")) {
             StatusRange accepted = section.scalar("expect-status", STATUS_FORM, TrackerReader::statuses)
@@ -137,15 +142,20 @@ CheckConfig.Http http =
             boolean verify = section.bool("tls-verify", true);
             http = new CheckConfig.Http(http.url(), accepted.lowest(), accepted.highest(), verify);
         }
-        return endpoint.<CheckConfig.Target>map(CheckConfig.Tcp::new).or(() -> dns).orElse(http); }
+        return endpoint.<CheckConfig.Target>map(CheckConfig.Tcp::new)
+                .or(() -> dns)
+                .orElse(http);
+    }
 
-private static CheckConfig.Dns dns(String text) {
- String[] parts = text.split("@", 2);
- String name = parts[0].replaceFirst("\\.$", "");
- if (name.length() > MAX_DNS_NAME || !name.matches("[\\w-]{1,63}(\\.[\\w-]{1,63})*")) { throw new IllegalArgumentException(DNS_FORM); }
- String server = parts.length == 1 ? "127.0.0.1" : parts[1];
- return new CheckConfig.Dns(endpoint(ENDPOINT.matcher(server).matches() ? server : server + ":53"), name);
-}
+    private static CheckConfig.Dns dns(String text) {
+        String[] parts = text.split("@", 2);
+        String name = parts[0].replaceFirst("\\.$", "");
+        if (name.length() > MAX_DNS_NAME || !name.matches("[\\w-]{1,63}(\\.[\\w-]{1,63})*")) {
+            throw new IllegalArgumentException(DNS_FORM);
+        }
+        String server = parts.length == 1 ? "127.0.0.1" : parts[1];
+        return new CheckConfig.Dns(endpoint(ENDPOINT.matcher(server).matches() ? server : server + ":53"), name);
+    }
 
     private static URI url(String text) {
         URI url = URI.create(text);

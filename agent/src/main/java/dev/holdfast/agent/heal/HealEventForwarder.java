@@ -7,18 +7,27 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.loop.HealListener;
+import java.util.function.Consumer;
 
 /** Passes Swarm snapshots to the trackers, and healing's decisions to the timeline. */
 public final class HealEventForwarder implements HealListener {
 
     private final LatestSwarmSnapshot polls;
     private final Timeline timeline;
+    private final Consumer<Following> addresses;
 
-    public HealEventForwarder(LatestSwarmSnapshot polls, Timeline timeline) {
+    public HealEventForwarder(LatestSwarmSnapshot polls, Timeline timeline, Consumer<Following> addresses) {
+        this.addresses = addresses;
         this.polls = polls;
         this.timeline = timeline;
+    }
+
+    @Override
+    public void followed(Following latest) {
+        addresses.accept(latest);
     }
 
     @Override

@@ -213,18 +213,23 @@ public final class Membership {
     }
 
     /** Lets labels name an address, on all members. */
-public synchronized void allow(InetAddress address, int routerId) throws ControlException {
- store(list().allow(address, routerId));
- if (!list().allows(address)) { throw new ControlException("too-many: the list of addresses is full"); }
-}
+    public synchronized void allow(InetAddress address, int routerId) throws ControlException {
+        store(list().allow(address, routerId));
+        if (!list().allows(address)) {
+            throw new ControlException("too-many: the list of addresses is full");
+        }
+    }
 
-/** Takes that back. */
-public synchronized void disallow(InetAddress address) throws ControlException {
- if (!list().allows(address)) { throw new ControlException("unknown-address: " + address.getHostAddress() + " is not allowed; holdfast status lists those that are"); }
- store(list().disallow(address));
-}
+    /** Takes that back. */
+    public synchronized void disallow(InetAddress address) throws ControlException {
+        if (!list().allows(address)) {
+            throw new ControlException("unknown-address: " + address.getHostAddress()
+                    + " is not allowed; holdfast status lists those that are");
+        }
+        store(list().disallow(address));
+    }
 
-/** A list that can't be saved is still used, because adverts depend on it. */
+    /** A list that can't be saved is still used, because adverts depend on it. */
     private void store(MemberList next) {
         MemberList before = list();
         if (saved && next.equals(before)) {

@@ -38,8 +38,11 @@ public record PeerRequestRouter(
                 managers.get().contains(manager)
                         ? new PeerReply.Reached(probe.answers(manager))
                         : new PeerReply.Refused(NOT_A_MANAGER, manager + " is not a known manager");
-            case PeerRequest.Promise _, PeerRequest.Release _, PeerRequest.CheckServices _, PeerRequest.Heal _ ->
-                healing.answer(from, request);
+            case PeerRequest.Promise _,
+                    PeerRequest.Release _,
+                    PeerRequest.CheckServices _,
+                    PeerRequest.TasksEnd _,
+                    PeerRequest.Heal _ -> healing.answer(from, request);
             case PeerRequest.Status _,
                     PeerRequest.Probe _,
                     PeerRequest.Standing _,

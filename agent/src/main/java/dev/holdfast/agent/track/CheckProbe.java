@@ -38,7 +38,7 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
         Callable<ProbeResult> attempt = switch (config.target()) {
             case CheckConfig.Http http -> () -> get(http);
             case CheckConfig.Tcp tcp -> () -> connect(resolve(tcp.endpoint()));
-case CheckConfig.Dns dns -> () -> DnsQuery.ask(resolve(dns.server()), dns.name());
+            case CheckConfig.Dns dns -> () -> DnsQuery.ask(resolve(dns.server()), dns.name());
         };
         FutureTask<ProbeResult> task = new FutureTask<>(attempt);
         // Use a separate thread: a DNS lookup can't be interrupted, and must not delay the result.
@@ -63,10 +63,11 @@ case CheckConfig.Dns dns -> () -> DnsQuery.ask(resolve(dns.server()), dns.name()
         if (resolved.isUnresolved()) {
             throw new UnknownHostException(endpoint.getHostString());
         }
-        return resolved; }
+        return resolved;
+    }
 
-private static ProbeResult connect(InetSocketAddress resolved) throws IOException {
-// An interrupt at the deadline closes the socket of a virtual thread: it needs no time-out of its own.
+    private static ProbeResult connect(InetSocketAddress resolved) throws IOException {
+        // An interrupt at the deadline closes the socket of a virtual thread: it needs no time-out of its own.
         try (Socket socket = new Socket()) {
             socket.connect(resolved);
             return ProbeResult.of(true, "connected");

@@ -1,14 +1,14 @@
 package dev.holdfast.agent.track;
 
-import java.nio.ByteBuffer;
-import java.net.DatagramSocket;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.util.List;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.ThreadLocalRandom;
 import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** One question for a name's IPv4 address, by UDP (RFC 1035 section 4.1). Only the answer's header is read. */
 final class DnsQuery {
@@ -19,14 +19,19 @@ final class DnsQuery {
     private static final short RECURSION_DESIRED = 0x0100;
     private static final short TYPE_A = 1;
     private static final short CLASS_IN = 1;
-    private static final List<String> CODES = List.of("NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED");
+    private static final List<String> CODES =
+            List.of("NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED");
 
     private DnsQuery() {}
 
     /** Waits until the answer comes, or its virtual thread is interrupted. */
     static ProbeResult ask(InetSocketAddress server, String name) throws IOException {
         short id = (short) ThreadLocalRandom.current().nextInt();
-        ByteBuffer message = ByteBuffer.allocate(MAX_MESSAGE).putShort(id).putShort(RECURSION_DESIRED).putShort((short) 1).position(HEADER);
+        ByteBuffer message = ByteBuffer.allocate(MAX_MESSAGE)
+                .putShort(id)
+                .putShort(RECURSION_DESIRED)
+                .putShort((short) 1)
+                .position(HEADER);
         for (String label : (name + ".").split("\\.", -1)) {
             message.put((byte) label.length()).put(label.getBytes(StandardCharsets.US_ASCII));
         }

@@ -4,6 +4,7 @@ import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.config.VrrpConfig;
+import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
@@ -51,6 +53,7 @@ public final class Trackers implements AutoCloseable {
     private final Set<String> awaitingFirstResults = new HashSet<>();
 
     private Map<TrackerId, Probe> configured = Map.of();
+    private Map<String, Following.Fitness> fitness = Map.of();
     private boolean closed;
 
     /** Identifies a tracker independently of its settings. */
@@ -78,6 +81,12 @@ public final class Trackers implements AutoCloseable {
     /** Records the new state of a network interface. Never blocks for long; may be called on the event loop. */
     public void linkChanged(String name, LinkState state) {
         interfaces.changed(name, state);
+    }
+
+    /** Records how well this host would serve at each instance's addresses, compared with the other hosts. */
+    public synchronized void follow(Map<String, Following.Fitness> byInstance) {
+        fitness = Map.copyOf(byInstance);
+        publish();
     }
 
     /** Starts and stops trackers to match the configuration. Unchanged trackers keep running and keep their state. */
@@ -127,7 +136,7 @@ public final class Trackers implements AutoCloseable {
     public synchronized List<TrackerEffect> contributions(String instance) {
         return instances.stream()
                 .filter(candidate -> candidate.name().equals(instance))
-                .flatMap(this::contributions)
+                .flatMap(found -> Stream.concat(contributions(found), outdone(found).stream()))
                 .toList();
     }
 
@@ -136,6 +145,17 @@ public final class Trackers implements AutoCloseable {
                 .flatMap(kind -> instance.track().of(kind).stream()
                         .map(tracked -> TrackerEffect.of(
                                 tracked, tracker(probe(instance, kind, tracked)).status())));
+    }
+
+    private Optional<TrackerEffect> outdone(InstanceConfig instance) {
+        return fitness.get(instance.name()) != Following.Fitness.OUTDONE
+                ? Optional.empty()
+                : Optional.of(new TrackerEffect(
+                        new TrackerStatus(
+                                "services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, "another host serves better"),
+                        -TrackerState.MAX_WEIGHT,
+                        -TrackerState.MAX_WEIGHT,
+                        false));
     }
 
     /** Every running tracker. */
@@ -184,7 +204,10 @@ public final class Trackers implements AutoCloseable {
     private EffectivePriority effective(InstanceConfig instance) {
         List<TrackerState> states = new ArrayList<>();
         boolean complete = true;
-        boolean inDoubt = false;
+        boolean inDoubt = fitness.getOrDefault(instance.name(), Following.Fitness.FIT) != Following.Fitness.FIT;
+        outdone(instance)
+                .ifPresent(
+                        effect -> states.add(new TrackerState(effect.tracker().name(), effect.weight(), false, false)));
         for (TrackerKind kind : TrackerKind.values()) {
             for (TrackerReference tracked : instance.track().of(kind)) {
                 TrackerStatus status = tracker(probe(instance, kind, tracked)).status();

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.vrrp;
 
+import dev.holdfast.agent.address.ServiceRouters;
 import dev.holdfast.agent.log.LogRateLimiter;
 import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.agent.status.Timeline;
@@ -72,7 +73,9 @@ public final class TransitionLog implements EngineListener {
                 reason.text(),
                 detail.isEmpty() ? "" : " (" + detail + ")");
         timeline.add(Timeline.Kind.INSTANCE, instance.name(), to.name(), reason.text(), detail);
-        mastership.entered(instance.id(), to);
+        if (!ServiceRouters.isOne(instance.name())) {
+            mastership.entered(instance.id(), to);
+        }
         next.accept(new NotifyEvent(instance.name(), NotifyEvent.State.of(to), priority(instance)));
     }
 

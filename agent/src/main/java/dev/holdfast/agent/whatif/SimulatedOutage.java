@@ -20,6 +20,7 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
@@ -180,7 +181,8 @@ record SimulatedOutage(
                         StateVersion.NONE,
                         mode(other) == HealMode.OBSERVE,
                         null,
-                        null))
+                        null,
+                        Serving.NONE))
                 .toList();
         Set<String> nodes = reports.stream().map(AgentReport::nodeId).collect(Collectors.toSet());
         return new PeerEvidence(status.at("/peers/configured").asInt(), null, "", StateVersion.NONE, reports, nodes);

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.peer.TaskAssignments;
 import java.lang.reflect.RecordComponent;
@@ -43,13 +44,14 @@ class PeerCodecTest {
             new StateVersion(2, 34_567),
             false,
             null,
-            null);
+            null,
+            Serving.NONE);
 
     static Stream<PeerRequest> requests() {
         return Stream.of(
                 new PeerRequest.Report(REPORT),
-                new PeerRequest.Report(
-                        new AgentReport("b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null, null)),
+                new PeerRequest.Report(new AgentReport(
+                        "b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null, null, Serving.NONE)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
                 new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
                 new PeerRequest.Release("book", 6, 8),
@@ -58,6 +60,7 @@ class PeerCodecTest {
                 new PeerRequest.Word("node", Set.of("service")),
                 new PeerRequest.Tokens("cluster", ""),
                 new PeerRequest.Inventory(),
+                new PeerRequest.TasksEnd(List.of("t")),
                 new PeerRequest.CheckServices());
     }
 

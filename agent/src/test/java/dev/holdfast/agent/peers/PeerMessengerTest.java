@@ -19,6 +19,7 @@ import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
@@ -90,7 +91,8 @@ class PeerMessengerTest {
                 StateVersion.NONE,
                 false,
                 null,
-                null);
+                null,
+                Serving.NONE);
     }
 
     private record Loopback(int port) implements PeerMessenger.ThisHost {

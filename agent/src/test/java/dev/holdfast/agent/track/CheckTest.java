@@ -1,8 +1,5 @@
 package dev.holdfast.agent.track;
 
-import java.nio.ByteBuffer;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
 import static dev.holdfast.agent.Fixtures.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -20,11 +17,14 @@ import dev.holdfast.vrrp.policy.RiseFall;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,29 +106,39 @@ class CheckTest {
     }
 
     @ParameterizedTest
-@CsvSource({"8180, 1, UP, pi.hole resolves", "8380, 0, UP, pi.hole resolves", "8180, 0, DOWN, pi.hole has no address", "8182, 0, DOWN, pi.hole: SERVFAIL", "818f, 0, DOWN, pi.hole: error 15", "0100, 1, DOWN, the answer is not DNS"})
-void aNameServerMustKnowTheName(String flags, short records, RiseFall.State expected, String detail) throws IOException {
- try (DatagramSocket server = new DatagramSocket(loopback())) {
-  track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), LONG);
-  DatagramPacket packet = new DatagramPacket(new byte[512], 512);
-  server.receive(packet);
-  ByteBuffer.wrap(packet.getData()).putShort(2, (short) Integer.parseInt(flags, 16)).putShort(6, records);
-  server.send(packet);
-  awaitState(expected);
-  assertThat(status().detail()).isEqualTo(detail);
- }
-}
+    @CsvSource({
+        "8180, 1, UP, pi.hole resolves",
+        "8380, 0, UP, pi.hole resolves",
+        "8180, 0, DOWN, pi.hole has no address",
+        "8182, 0, DOWN, pi.hole: SERVFAIL",
+        "818f, 0, DOWN, pi.hole: error 15",
+        "0100, 1, DOWN, the answer is not DNS"
+    })
+    void aNameServerMustKnowTheName(String flags, short records, RiseFall.State expected, String detail)
+            throws IOException {
+        try (DatagramSocket server = new DatagramSocket(loopback())) {
+            track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), LONG);
+            DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+            server.receive(packet);
+            ByteBuffer.wrap(packet.getData())
+                    .putShort(2, (short) Integer.parseInt(flags, 16))
+                    .putShort(6, records);
+            server.send(packet);
+            awaitState(expected);
+            assertThat(status().detail()).isEqualTo(detail);
+        }
+    }
 
-@Test
-void aSilentNameServerIsDownAndIsAskedAgain() throws IOException {
- try (DatagramSocket server = new DatagramSocket(loopback())) {
-  track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), SHORT);
-  awaitState(RiseFall.State.DOWN);
- }
- await().until(() -> status().detail().equals("the port is closed"));
-}
+    @Test
+    void aSilentNameServerIsDownAndIsAskedAgain() throws IOException {
+        try (DatagramSocket server = new DatagramSocket(loopback())) {
+            track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), SHORT);
+            awaitState(RiseFall.State.DOWN);
+        }
+        await().until(() -> status().detail().equals("the port is closed"));
+    }
 
-/** Where each of them hangs, the deadline must hold. */
+    /** Where each of them hangs, the deadline must hold. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -1,21 +1,22 @@
 package dev.holdfast.lab.bench;
 
 import dev.holdfast.lab.AgentProcess;
-import java.util.ArrayList;
-import java.util.function.Consumer;
 import dev.holdfast.lab.Examples;
-import java.util.HashMap;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.NginxSite;
+import dev.holdfast.lab.ShortRequests;
+import dev.holdfast.lab.SwarmCluster;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import dev.holdfast.lab.NginxSite;
 import java.util.Objects;
-import dev.holdfast.lab.ShortRequests;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import dev.holdfast.lab.SwarmCluster;
+import java.util.stream.Stream;
+
 /** What a client of the nginx example sees when the container under the address goes away. */
 record ServiceAddress() implements Figure {
     @Override
@@ -44,7 +45,8 @@ record ServiceAddress() implements Figure {
     public Map<String, Reading> measure(Contender contender, Plan plan) {
         try (Lab lab = Lab.create("bench")) {
             NginxSite site = new NginxSite(lab);
-            Supplier<ShortRequests.Tally> reboot = contender == Contender.HOLDFAST ? startAgents(site) : startKeepalived(site);
+            Supplier<ShortRequests.Tally> reboot =
+                    contender == Contender.HOLDFAST ? startAgents(site) : startKeepalived(site);
             List<Double> gaps = new ArrayList<>();
             for (int i = 0; i < plan.handOvers(); i++) {
                 site.awaitWhole();
@@ -57,7 +59,8 @@ record ServiceAddress() implements Figure {
             readings.put("drain", failures(site::drain, plan.kills()));
             readings.put("reboot", failures(reboot, 1));
             site.loseQuorum();
-            readings.put("no-quorum", Reading.of((double) site.crash().longestGap().toMillis()));
+            readings.put(
+                    "no-quorum", Reading.of((double) site.crash().longestGap().toMillis()));
             return readings;
         }
     }
@@ -65,7 +68,8 @@ record ServiceAddress() implements Figure {
     private static Reading failures(Supplier<ShortRequests.Tally> event, int times) {
         List<ShortRequests.Tally> tallies = Stream.generate(event).limit(times).toList();
         long failed = tallies.stream().mapToLong(ShortRequests.Tally::failed).sum();
-        long all = failed + tallies.stream().mapToLong(ShortRequests.Tally::served).sum();
+        long all =
+                failed + tallies.stream().mapToLong(ShortRequests.Tally::served).sum();
         return Reading.of(10_000.0 * failed / all).noting(failed + " of " + all);
     }
 
@@ -73,7 +77,9 @@ record ServiceAddress() implements Figure {
     private static Supplier<ShortRequests.Tally> startAgents(NginxSite site) {
         List<AgentProcess> agents = site.startAgents();
         List<Host> hosts = SwarmCluster.hosts(site.engines());
-        return () -> site.reboot(host -> agents.get(hosts.indexOf(host)).terminate(), host -> agents.get(hosts.indexOf(host)).restart());
+        return () -> site.reboot(
+                host -> agents.get(hosts.indexOf(host)).terminate(),
+                host -> agents.get(hosts.indexOf(host)).restart());
     }
 
     /** {@return how to reboot the hosts} Like a service's address in Holdfast, it does not preempt. */
@@ -101,8 +107,10 @@ record ServiceAddress() implements Figure {
                 nginx
               }
             }
-            """.formatted(host.interfaceName(), 100 - 10 * hosts.indexOf(host), Examples.ADDRESS)));
+            """.formatted(
+                        host.interfaceName(), 100 - 10 * hosts.indexOf(host), Examples.ADDRESS)));
         hosts.forEach(start);
-        return () -> site.reboot(host -> Objects.requireNonNull(running.get(host)).stop(), start);
+        return () ->
+                site.reboot(host -> Objects.requireNonNull(running.get(host)).stop(), start);
     }
 }

@@ -10,8 +10,8 @@ import java.util.Optional;
 enum Suite {
     /** The protocol: who owns the address, how soon, at what cost. */
     VRRP,
-/** An address that follows a container: by a label, and by a check script. */
-ADDRESS,
+    /** An address that follows a container: by a label, and by a check script. */
+    ADDRESS,
     /** Swarms that lose managers: Holdfast, and a notify script that forces a new cluster when it sees no leader. */
     HEAL;
 

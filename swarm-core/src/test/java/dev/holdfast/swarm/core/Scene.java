@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -106,7 +107,8 @@ public final class Scene {
                 new StateVersion(0, 10),
                 false,
                 null,
-                intent);
+                intent,
+                Serving.NONE);
     }
 
     /** The engine has a leader, which lists these nodes. */

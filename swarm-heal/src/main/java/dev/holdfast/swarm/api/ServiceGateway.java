@@ -2,6 +2,7 @@ package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
@@ -19,6 +20,11 @@ public interface ServiceGateway {
 
     /** Every service; only a manager with a leader answers. */
     ApiReply<List<SwarmService>> services();
+
+    /** The running containers that want an address; every engine answers. */
+    default ApiReply<List<Claimant>> claimants() {
+        return new ApiReply.Ok<>(List.of());
+    }
 
     /** The ids of the services whose container on this engine has a volume that its successor will not get. */
     default ApiReply<Set<String>> withUnnamedVolumes() {

@@ -18,9 +18,12 @@ import dev.holdfast.swarm.docker.EngineJson.Verbatim;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.math.BigDecimal;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +68,21 @@ record DockerApi(EngineClient client, Duration timeout) {
                     all.add(reader.apply(model.readValue(parser)));
                 }
                 return List.copyOf(all);
+            }
+        });
+    }
+
+    /** Reads the matching events within that span, oldest first. The engine keeps 256 events. */
+    ApiReply<String> pastEvents(String filter, Duration span, Consumer<JsonNode> each) {
+        Instant now = Instant.now();
+        String path = "/events" + filter + "&since=" + now.minus(span).getEpochSecond() + "&until="
+                + BigDecimal.valueOf(ChronoUnit.MICROS.between(Instant.EPOCH, now), 6);
+        return client.send("GET", path, null, timeout, answer -> {
+            try (BoundedParser parser = parser(answer, JsonNode.class)) {
+                while (parser.nextToken() != null) {
+                    each.accept(EngineJson.JSON.readTree(parser));
+                }
+                return "done";
             }
         });
     }

@@ -20,6 +20,7 @@ import com.github.dockerjava.api.model.TaskStatus;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.Placements;
@@ -59,7 +60,6 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     private final DockerApi api;
     private final DockerApi execApi;
-    private final DockerApi quickApi;
     /** Set when the task history is too large to read. Then only wanted tasks are read. */
     private volatile boolean historyIsLong;
 
@@ -80,12 +80,16 @@ public final class DockerServiceGateway implements ServiceGateway {
                 : null;
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
         this.execApi = new DockerApi(client, EXEC_TIMEOUT);
-        this.quickApi = new DockerApi(client, Duration.ofSeconds(1));
     }
 
     @Override
     public ApiReply<List<SwarmService>> services() {
         return api.list("/services", EngineService.class, DockerServiceGateway::service);
+    }
+
+    @Override
+    public ApiReply<List<Claimant>> claimants() {
+        return DockerClaimants.read(api, frozen);
     }
 
     @Override
@@ -304,6 +308,9 @@ public final class DockerServiceGateway implements ServiceGateway {
         if (SwarmService.isOn(text(orEmpty(service.container().getLabels()).get("holdfast.once")))) {
             labels.put("holdfast.once", "true");
         }
+        labels.compute(
+                SwarmService.CLAIM,
+                (_, _) -> orEmpty(service.container().getLabels()).get(Claimant.LABEL));
         List<SwarmService.PublishedPort> ports = orEmpty(service.endpoint().getPorts()).stream()
                 .filter(port -> port.getPublishedPort() > 0)
                 .map(port -> new SwarmService.PublishedPort(

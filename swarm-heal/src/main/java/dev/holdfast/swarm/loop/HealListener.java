@@ -4,10 +4,14 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.History;
 
 /** Hears what the loop finds and does. Methods are called from several threads, and must return at once. */
 public interface HealListener {
+
+    /** A round has found where addresses belong. It does not wait for the first poll, which is slow without a quorum. */
+    default void followed(Following latest) {}
 
     /** A round has ended. */
     default void round(Round round) {}

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.loop;
 
+import dev.holdfast.swarm.core.address.AddressPolicy;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -8,6 +9,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.Memory;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
@@ -75,6 +77,9 @@ public final class Reconciler {
     public Duration step() {
         // Read first: only then has the world the end of the last call.
         boolean free = slot == null;
+        Following following = AddressPolicy.follow(world.get());
+        world.apply(new Observation.Followed(following));
+        listener.followed(following);
         Round round = round();
         world.apply(round.planned());
         Moment now = round.world().now();
@@ -136,6 +141,11 @@ public final class Reconciler {
         world.tell(seen);
     }
 
+    /** Asks for a round. Never blocks. */
+    public void wake() {
+        wake.run();
+    }
+
     /** Asks a sensor now, for an operator or another agent, and waits for the answer. */
     public <T> T ask(Question<T> question) {
         return senses.ask(question);
@@ -147,7 +157,7 @@ public final class Reconciler {
             // The force.
 
             // The services.
-            case PeerRequest.CheckServices _ -> {
+            case PeerRequest.CheckServices _, PeerRequest.TasksEnd _ -> {
                 tell(new Observation.Requested(from, request));
                 yield new PeerReply.Done("");
             }

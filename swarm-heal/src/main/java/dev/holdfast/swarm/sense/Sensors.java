@@ -58,6 +58,8 @@ public final class Sensors {
             // Data.
 
             // Addresses of services.
+            case Question.Claimants _ -> ports.services().claimants();
+            case Question.OpenPorts open -> OpenPorts.of(open, ports);
         };
     }
 

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.peer.TaskAssignments;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -542,7 +543,8 @@ class OnceKeeperTest {
                             StateVersion.NONE,
                             false,
                             null,
-                            null),
+                            null,
+                            Serving.NONE),
                     at);
             return left.contains(name) ? host.leaves(at) : host;
         }

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -110,7 +111,8 @@ class ProposerTest {
                                     StateVersion.NONE,
                                     false,
                                     null,
-                                    null),
+                                    null,
+                                    Serving.NONE),
                             clock.nanos()
                                     - (n.startsWith("gone")
                                             ? Duration.ofMinutes(1).toNanos()

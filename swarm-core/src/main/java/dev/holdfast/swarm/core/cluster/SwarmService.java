@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.cluster;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The specification of a service.
@@ -31,6 +32,8 @@ public record SwarmService(
 
     /** The replica count that marks a job, whose tasks end by themselves. */
     public static final int JOB = -2;
+    /** The key in {@link #labels} for the address label of its containers. */
+    public static final String CLAIM = "container:" + Claimant.LABEL;
 
     public SwarmService {
         labels = Map.copyOf(labels);
@@ -45,6 +48,11 @@ public record SwarmService(
      * @param ingress whether every node answers there; otherwise those that run a task
      */
     public record PublishedPort(String protocol, int port, boolean ingress) {}
+
+    /** {@return the address label of its containers} */
+    public Optional<String> claim() {
+        return Optional.ofNullable(labels.get(CLAIM));
+    }
 
     /** {@return whether two tasks must never run at the same time} */
     public boolean once() {

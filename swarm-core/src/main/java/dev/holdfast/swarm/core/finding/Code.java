@@ -67,6 +67,20 @@ public enum Code {
     DATA_NOT_PINNED(Severity.WARNING),
     /** A port in host mode does not answer on the host that holds the virtual addresses. */
     PORT_NOT_AT_VIP(Severity.WARNING),
+    /** A host gives way, because its published ports answer only on others. */
+    PORTS_SILENT(Severity.WARNING),
+    /** A label names an address that the administrator has not allowed. */
+    ADDRESS_NOT_ALLOWED(Severity.WARNING),
+    /** The address label is on the service, and not on its containers. */
+    ADDRESS_LABEL_MISPLACED(Severity.WARNING),
+    /** A service with its own address has an ingress port. */
+    ADDRESS_HIDES_CLIENT(Severity.WARNING),
+    /** Two services claim one address. */
+    ADDRESS_CLAIMED_TWICE(Severity.WARNING),
+    /** No container is ready for an allowed address. */
+    ADDRESS_NOT_SERVED(Severity.WARNING),
+    /** This host can't run an instance for an allowed address. */
+    ADDRESS_UNUSABLE(Severity.WARNING),
     /** A task that must not run twice is frozen, so its clients get no answer. */
     TASK_FROZEN(Severity.ERROR),
     /** A task that must not run twice would not be frozen if its host is cut off. */

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.time.Timed;
@@ -22,7 +23,8 @@ public final class OwnReport {
 
     /** {@return the report of an agent that watches no Swarm} */
     public static AgentReport withoutSwarm(String agent, boolean master) {
-        return new AgentReport(agent, master, null, 0, "", "", "", "", StateVersion.NONE, false, null, null);
+        return new AgentReport(
+                agent, master, null, 0, "", "", "", "", StateVersion.NONE, false, null, null, Serving.NONE);
     }
 
     public static AgentReport of(String agent, World world) {
@@ -44,7 +46,8 @@ public final class OwnReport {
                 world.memory().copy().version(),
                 Gate.onlyObserves(Action.FORCE, world),
                 fresh == null || fresh.state() == SwarmState.HAS_LEADER ? null : runningServices(world),
-                world.history().intent(world.now()));
+                world.history().intent(world.now()),
+                world.following().report());
     }
 
     private static @Nullable Set<String> runningServices(World world) {

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.gate;
 
+import dev.holdfast.swarm.core.address.AddressPolicy;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.rules.Watch;
@@ -29,6 +30,7 @@ public record Round(World world, Map<Rules, Plan> plans, List<Plan.Act> wishes, 
         Map<Rules, Plan> plans = new EnumMap<>(Rules.class);
         List<Plan.Act> wishes = new ArrayList<>();
         List<Need> all = new ArrayList<>(Watch.needs(world));
+        all.addAll(AddressPolicy.needs(world));
         for (Rules rule : Rules.values()) {
             Plan plan = rule.decide(world);
             if (plan instanceof Plan.Act wish) {

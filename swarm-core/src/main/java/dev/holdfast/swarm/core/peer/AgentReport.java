@@ -33,7 +33,8 @@ public record AgentReport(
         StateVersion lineage,
         boolean observes,
         @Nullable Set<String> runningServices,
-        @Nullable Action intent) {
+        @Nullable Action intent,
+        Serving serving) {
 
     /** A host with more services does not list them. */
     public static final int MAX_SERVICES = 200;

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.peer;
 
 import java.net.InetAddress;
+
 /**
  * An address that the label {@code holdfast.address} may name. Part of the {@link MemberList}.
  *
@@ -25,6 +26,8 @@ public record AllowedAddress(String address, int routerId, long generation) {
     }
 
     AllowedAddress merge(AllowedAddress other) {
-        return generation > other.generation || (generation == other.generation && routerId > other.routerId) ? this : other;
+        return generation > other.generation || (generation == other.generation && routerId > other.routerId)
+                ? this
+                : other;
     }
 }

@@ -43,30 +43,47 @@ public record MemberList(List<Member> entries, Signing signing, List<AllowedAddr
             }
         }
         entries = List.copyOf(byName.values());
-SortedMap<String, AllowedAddress> byAddress = new TreeMap<>();
-for (AllowedAddress entry : addresses) {
- if (byAddress.size() < MAX_ENTRIES || byAddress.containsKey(entry.address())) { byAddress.merge(entry.address(), entry, AllowedAddress::merge); }
-}
-addresses = List.copyOf(byAddress.values());
-}
+        SortedMap<String, AllowedAddress> byAddress = new TreeMap<>();
+        for (AllowedAddress entry : addresses) {
+            if (byAddress.size() < MAX_ENTRIES || byAddress.containsKey(entry.address())) {
+                byAddress.merge(entry.address(), entry, AllowedAddress::merge);
+            }
+        }
+        addresses = List.copyOf(byAddress.values());
+    }
 
-/** {@return the addresses that labels may name} */
-public List<AllowedAddress> allowed() { return addresses.stream().filter(AllowedAddress::present).limit(AllowedAddress.MAX).toList(); }
+    /** {@return the addresses that labels may name} */
+    public List<AllowedAddress> allowed() {
+        return addresses.stream()
+                .filter(AllowedAddress::present)
+                .limit(AllowedAddress.MAX)
+                .toList();
+    }
 
-/** {@return whether labels may name this address} */
-public boolean allows(InetAddress address) { return allowed().stream().anyMatch(entry -> entry.address().equals(address.getHostAddress())); }
+    /** {@return whether labels may name this address} */
+    public boolean allows(InetAddress address) {
+        return allowed().stream().anyMatch(entry -> entry.address().equals(address.getHostAddress()));
+    }
 
-/** {@return the list in which labels may name this address, unless it is full} */
-public MemberList allow(InetAddress address, int routerId) { return allows(address) || allowed().size() == AllowedAddress.MAX ? this : toggle(address, routerId); }
+    /** {@return the list in which labels may name this address, unless it is full} */
+    public MemberList allow(InetAddress address, int routerId) {
+        return allows(address) || allowed().size() == AllowedAddress.MAX ? this : toggle(address, routerId);
+    }
 
-/** {@return the list in which they may not} */
-public MemberList disallow(InetAddress address) { return allows(address) ? toggle(address, 1) : this; }
+    /** {@return the list in which they may not} */
+    public MemberList disallow(InetAddress address) {
+        return allows(address) ? toggle(address, 1) : this;
+    }
 
-private MemberList toggle(InetAddress address, int routerId) {
- String text = address.getHostAddress();
- long generation = addresses.stream().filter(entry -> entry.address().equals(text)).mapToLong(AllowedAddress::generation).findFirst().orElse(0);
- return merge(new MemberList(List.of(), signing, List.of(new AllowedAddress(text, routerId, generation + 1))));
-}
+    private MemberList toggle(InetAddress address, int routerId) {
+        String text = address.getHostAddress();
+        long generation = addresses.stream()
+                .filter(entry -> entry.address().equals(text))
+                .mapToLong(AllowedAddress::generation)
+                .findFirst()
+                .orElse(0);
+        return merge(new MemberList(List.of(), signing, List.of(new AllowedAddress(text, routerId, generation + 1))));
+    }
 
     /** {@return the entries that are not forgotten} */
     public List<Member> members() {
@@ -97,7 +114,10 @@ private MemberList toggle(InetAddress address, int routerId) {
     /** {@return the newest of both lists} */
     public MemberList merge(MemberList other) {
         return new MemberList(
-                        Stream.concat(entries.stream(), other.entries.stream()).toList(), signing, Stream.concat(addresses.stream(), other.addresses.stream()).toList())
+                        Stream.concat(entries.stream(), other.entries.stream()).toList(),
+                        signing,
+                        Stream.concat(addresses.stream(), other.addresses.stream())
+                                .toList())
                 .atLeast(other.signing);
     }
 

@@ -116,6 +116,9 @@ public sealed interface PeerRequest {
      */
     record Heal() implements PeerRequest {}
 
+    /** The leader has decided to stop these tasks on the asked host: answered with {@link PeerReply.Done}. */
+    record TasksEnd(List<String> tasks) implements PeerRequest {}
+
     /** Exchanges the member lists: answered with {@link PeerReply.Members}. */
     record Members(MemberList mine) implements PeerRequest {}
 

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.time.Moment;
 import java.util.List;
@@ -38,6 +39,12 @@ public sealed interface Observation {
 
     /** This host has become MASTER of its first address, or has lost its last one. */
     record Mastership(boolean master) implements Observation {}
+
+    /** These are this host's virtual addresses now. */
+    record Routers(String self, List<Serving.Router> routers) implements Observation {}
+
+    /** A round has found where they belong. */
+    record Followed(Following next) implements Observation {}
 
     /** Another agent wants something that takes a rule to decide. */
     record Requested(String agent, PeerRequest request) implements Observation {}

@@ -1,11 +1,13 @@
 package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.Serving;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
@@ -79,4 +81,18 @@ public sealed interface Question<T> {
     // ---- data
 
     // ---- addresses of services
+
+    /** The containers on this host that want an address. Needs no Swarm. */
+    record Claimants() implements Question<ApiReply<List<Claimant>>> {
+        @Override
+        public boolean dependsOn(Change change) {
+            return change == Change.ENGINE || change == Change.CONTAINER;
+        }
+    }
+
+    /** Which TCP ports of other hosts accept a connection from this one. */
+    record OpenPorts(List<Target> hosts) implements Question<List<Serving.Sighting>> {
+        /** One agent's host. */
+        public record Target(String agent, String address, List<Integer> ports) {}
+    }
 }

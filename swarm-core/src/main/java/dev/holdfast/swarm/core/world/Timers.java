@@ -10,10 +10,10 @@ import java.util.List;
  *
  * @param wishes what the rules want, and since when without a break
  */
-public record Timers(Moment started, List<Timed<Plan.Act>> wishes) {
+public record Timers(Moment started, List<Timed<Plan.Act>> wishes, Following following) {
 
     static Timers start(Moment now) {
-        return new Timers(now, List.of());
+        return new Timers(now, List.of(), Following.NONE);
     }
 
     /** {@return since when a rule has wanted this; {@code now} if it is new} */
@@ -27,7 +27,10 @@ public record Timers(Moment started, List<Timed<Plan.Act>> wishes) {
 
     /** @param world has the observation already */
     Timers after(Observation seen, World world) {
-        return new Timers(started, seen instanceof Observation.Planned planned ? wished(planned, world.now()) : wishes);
+        return new Timers(
+                started,
+                seen instanceof Observation.Planned planned ? wished(planned, world.now()) : wishes,
+                following.after(seen));
     }
 
     private List<Timed<Plan.Act>> wished(Observation.Planned planned, Moment now) {

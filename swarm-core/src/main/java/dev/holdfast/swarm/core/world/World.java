@@ -65,6 +65,11 @@ public record World(
                 timers.after(seen, next));
     }
 
+    /** {@return how this host's addresses follow services} */
+    public Following following() {
+        return timers.following();
+    }
+
     /** {@return the latest answer; empty until the first one arrives} */
     public <T> Optional<T> answer(Question<T> question) {
         return answers.to(question).map(Timed::value);

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -52,6 +53,21 @@ class MemberListTest {
             list = list.forget(name);
         }
         assertThat(list.confirmedBy(Set.of(holders.split(""))).confirmed()).isEqualTo(confirmed);
+    }
+
+    @Test
+    void aHostThatWasAwayLearnsTheLatestWordOnAnAddress() {
+        InetAddress address = InetAddress.ofLiteral("10.0.0.53");
+        MemberList allowed = MemberList.EMPTY.allow(address, 53);
+        MemberList removed = allowed.disallow(address);
+
+        assertThat(MemberList.EMPTY.merge(allowed).allows(address)).isTrue();
+        assertThat(allowed.merge(removed)).isEqualTo(removed.merge(allowed));
+        assertThat(removed.merge(allowed).allowed()).isEmpty();
+        assertThat(removed.allow(address, 7).merge(removed).merge(allowed).allowed())
+                .containsExactly(new AllowedAddress("10.0.0.53", 7, 3));
+        MemberList elsewhere = MemberList.EMPTY.allow(address, 54);
+        assertThat(allowed.merge(elsewhere)).isEqualTo(elsewhere.merge(allowed));
     }
 
     @Test

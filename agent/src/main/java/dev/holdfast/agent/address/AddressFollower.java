@@ -1,0 +1,176 @@
+package dev.holdfast.agent.address;
+
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.InstanceConfig;
+import dev.holdfast.agent.track.Trackers;
+import dev.holdfast.swarm.core.peer.AllowedAddress;
+import dev.holdfast.swarm.core.peer.Serving;
+import dev.holdfast.swarm.core.world.Following;
+import dev.holdfast.swarm.core.world.Following.Fitness;
+import dev.holdfast.swarm.core.world.Following.Standing;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.policy.EffectivePriority;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.BinaryOperator;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Between VRRP and the loop: tells the loop of the routers, and gives each instance its standing. It decides nothing. Thread-safe. */
+public final class AddressFollower {
+    private static final Logger LOG = LoggerFactory.getLogger(AddressFollower.class);
+
+    private final Trackers trackers;
+    private final Function<InstanceSpec, VrrpState> states;
+    private final BiConsumer<String, EffectivePriority> track;
+    private final Consumer<String> handOver;
+    private String self = "";
+    private List<Followed> followed = List.of();
+    private Map<String, Standing> standings = Map.of();
+
+    /** @param instance null if it is unusable */
+    private record Followed(
+            String address, Serving.Kind kind, @Nullable InstanceSpec instance) {}
+
+    /**
+     * @param track gives a service's router its priority, by its name; must not block
+     * @param handOver starts the hand-over of an instance; must not block
+     */
+    public AddressFollower(
+            Trackers trackers,
+            Function<InstanceSpec, VrrpState> states,
+            BiConsumer<String, EffectivePriority> track,
+            Consumer<String> handOver) {
+        this.trackers = trackers;
+        this.states = states;
+        this.track = track;
+        this.handOver = handOver;
+    }
+
+    /** Call it as soon as the engine has these routers: a new one must be in FAULT before its first election ends. */
+    public synchronized void applied(
+            HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> allowed) {
+        List<InstanceSpec> tracking = config.vrrp().groupedInstances().stream()
+                .filter(instance -> instance.track().swarm().isPresent()
+                        && instance.spec().priority() != RouterSettings.OWNER_PRIORITY)
+                .map(InstanceConfig::spec)
+                .toList();
+        List<Followed> all = new ArrayList<>();
+        for (AllowedAddress entry : allowed) {
+            all.add(Stream.concat(serviceRouters.stream(), tracking.stream())
+                    .filter(spec -> ServiceRouters.has(spec, IpAddress.parse(entry.address())))
+                    .map(spec -> new Followed(
+                            entry.address(),
+                            ServiceRouters.isOne(spec.name()) ? Serving.Kind.SERVICE : Serving.Kind.SHARED,
+                            spec))
+                    .findFirst()
+                    .orElse(new Followed(entry.address(), Serving.Kind.UNUSABLE, null)));
+        }
+        for (InstanceSpec spec : tracking) {
+            // Names differ between hosts, so the lowest address stands for an instance.
+            if (all.size() < Serving.MAX_ADDRESSES && all.stream().noneMatch(one -> spec.equals(one.instance()))) {
+                spec.addresses().stream()
+                        .map(VipAddress::address)
+                        .min(Comparator.naturalOrder())
+                        .ifPresent(lowest -> all.add(
+                                new Followed(lowest.toInetAddress().getHostAddress(), Serving.Kind.CONFIGURED, spec)));
+            }
+        }
+        self = config.node();
+        // Without the channel nobody could say that this host is outdone.
+        followed = config.peers().isOn() && config.swarm().enabled() ? all : List.of();
+        publish();
+    }
+
+    /** Applies the standings of a round. {@return what the loop does not know yet} */
+    public synchronized Optional<Observation> follow(Following latest) {
+        Map<String, Standing> before = standings;
+        standings = latest.standings();
+        boolean changed = false;
+        for (Followed one : followed) {
+            Standing old = before.get(one.address());
+            Standing now = standings.get(one.address());
+            if (now == null || one.instance() == null) {
+                continue;
+            }
+            if (old == null || old.fitness() != now.fitness()) {
+                changed = true;
+                if (now.fitness() == Fitness.OUTDONE || (old != null && old.fitness() == Fitness.OUTDONE)) {
+                    LOG.info(
+                            "({}) this host {}: {}",
+                            one.instance().name(),
+                            now.fitness() == Fitness.FIT ? "is back in line" : "gives way",
+                            now.why());
+                }
+            }
+            if (now.handOver() != null && (old == null || !now.handOver().equals(old.handOver()))) {
+                handOver.accept(one.instance().name());
+            }
+        }
+        if (changed) {
+            publish();
+        }
+        List<Serving.Router> routers = followed.stream()
+                .map(one -> new Serving.Router(one.address(), one.kind(), part(one)))
+                .toList();
+        return routers.equals(latest.routers()) && self.equals(latest.self())
+                ? Optional.empty()
+                : Optional.of(new Observation.Routers(self, routers));
+    }
+
+    private void publish() {
+        Map<String, Fitness> configured = new HashMap<>();
+        for (Followed one : followed) {
+            InstanceSpec spec = one.instance();
+            if (spec != null && one.kind() == Serving.Kind.SERVICE) {
+                track.accept(
+                        spec.name(),
+                        switch (fitness(one)) {
+                            case FIT -> new EffectivePriority(spec.priority(), List.of());
+                            case OUTDONE -> new EffectivePriority(1, List.of());
+                            case UNPROVEN, UNFIT ->
+                                new EffectivePriority(spec.priority(), List.of("no container is ready here"));
+                        });
+            } else if (spec != null) {
+                configured.merge(spec.name(), fitness(one), BinaryOperator.maxBy(Comparator.<Fitness>naturalOrder()));
+            }
+        }
+        trackers.follow(configured);
+    }
+
+    private Fitness fitness(Followed one) {
+        Standing standing = standings.get(one.address());
+        return standing == null ? Fitness.UNPROVEN : standing.fitness();
+    }
+
+    private Serving.Part part(Followed one) {
+        InstanceSpec spec = one.instance();
+        if (spec == null) {
+            return Serving.Part.OUT;
+        }
+        return switch (states.apply(spec)) {
+            case MASTER -> Serving.Part.HOLDS;
+            case BACKUP ->
+                fitness(one) == Fitness.FIT
+                                && !trackers.effective(spec.name(), spec.priority())
+                                        .inDoubt()
+                        ? Serving.Part.STANDS_BY
+                        : Serving.Part.LAST_RESORT;
+            case INIT, FAULT -> Serving.Part.OUT;
+        };
+    }
+}

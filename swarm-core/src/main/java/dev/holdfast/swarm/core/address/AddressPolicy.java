@@ -1,0 +1,171 @@
+package dev.holdfast.swarm.core.address;
+
+import dev.holdfast.swarm.core.peer.Serving;
+import dev.holdfast.swarm.core.peer.Serving.Claim;
+import dev.holdfast.swarm.core.peer.Serving.Kind;
+import dev.holdfast.swarm.core.peer.Serving.Part;
+import dev.holdfast.swarm.core.peer.Serving.Router;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.Following;
+import dev.holdfast.swarm.core.world.Following.Comparison;
+import dev.holdfast.swarm.core.world.Following.Fitness;
+import dev.holdfast.swarm.core.world.Following.Lag;
+import dev.holdfast.swarm.core.world.Following.Standing;
+import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.Need;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** From the world to what each instance tracks. It changes nothing in Docker, so it needs no gate, no manager and no quorum. */
+public final class AddressPolicy {
+    /** A better host preempts within this time. One that may not, such as after a hand-over, needs a hand-over. */
+    private static final Duration PREEMPTION = Duration.ofSeconds(6);
+    /** Time for a hand-over, and for the reports that show it. */
+    private static final Duration BETWEEN_HAND_OVERS = Duration.ofSeconds(5);
+
+    private static final Duration AFTER_NODE_EVENT = Duration.ofSeconds(10);
+
+    private final World world;
+    private final Claims claims;
+    private final PublishedPorts ports;
+    private final Map<String, Serving> others;
+
+    private AddressPolicy(World world) {
+        this.world = world;
+        this.others = others(world);
+        this.claims = new Claims(world, others);
+        this.ports = new PublishedPorts(world, others);
+    }
+
+    /** {@return the standings and the report of this round} */
+    public static Following follow(World world) {
+        return world.following().self().isEmpty() ? world.following() : new AddressPolicy(world).follow();
+    }
+
+    /** {@return what {@link #follow} must know} */
+    public static List<Need> needs(World world) {
+        if (world.following().self().isEmpty()) {
+            return List.of();
+        }
+        List<Need> needs = new ArrayList<>(Claims.needs(world));
+        PublishedPorts.need(world, others(world)).ifPresent(needs::add);
+        // track.swarm counts polls, and must soon have enough of them after a drain.
+        if (Claims.changed(world, Question.Change.NODE, AFTER_NODE_EVENT)) {
+            needs.add(new Need(new Question.Poll(), Duration.ofSeconds(2)));
+        }
+        return List.copyOf(needs);
+    }
+
+    /** {@return what the other agents say now, by name} */
+    static SortedMap<String, Serving> others(World world) {
+        SortedMap<String, Serving> others = new TreeMap<>();
+        for (Hosts.Host host : world.hosts().all()) {
+            if (host.left() == null && host.heard().isWithin(Hosts.PRESENT, world.now())) {
+                others.put(host.name(), host.report().serving());
+            }
+        }
+        return others;
+    }
+
+    private Following follow() {
+        Following before = world.following();
+        Map<String, Standing> standings = new HashMap<>();
+        List<Claim> own = new ArrayList<>();
+        for (Router router : before.routers()) {
+            Standing last = before.standings()
+                    .getOrDefault(
+                            router.address(),
+                            new Standing(
+                                    Fitness.UNPROVEN,
+                                    world.now(),
+                                    "",
+                                    null,
+                                    null,
+                                    PublishedPorts.unknown(world.now())));
+            Timed<String> owner = claims.owner(router, last.owner());
+            own.addAll(claims.here(router, owner));
+            standings.put(router.address(), standing(router, owner, last));
+        }
+        return new Following(
+                before.self(),
+                before.routers(),
+                claims.containers(),
+                ports.everywhere(),
+                Map.copyOf(standings),
+                new Serving(before.routers(), own, PublishedPorts.byLeader(world), ports.ownSightings()));
+    }
+
+    private record Verdict(Fitness fitness, String why, boolean handOver) {}
+
+    private Standing standing(Router router, @Nullable Timed<String> owner, Standing last) {
+        List<Claim> here =
+                claims.here(router, owner).stream().filter(Claim::owns).toList();
+        Lag lag = ports.lag(
+                router,
+                owner == null
+                        ? ports.everywhere()
+                        : Serving.limited(here.stream().flatMap(claim -> claim.ports().stream())),
+                last.lag());
+        Verdict verdict = here.stream().anyMatch(Claim::ready)
+                ? byPorts(router, lag, last)
+                : withoutContainer(router, owner, lag, last);
+        Moment now = world.now();
+        boolean changed = verdict.fitness() != last.fitness();
+        boolean handsOver = verdict.handOver()
+                && router.part() == Part.HOLDS
+                && (changed || last.handOver() == null || !last.handOver().isWithin(BETWEEN_HAND_OVERS, now));
+        return new Standing(
+                verdict.fitness(),
+                changed ? now : last.since(),
+                verdict.why(),
+                handsOver ? now : last.handOver(),
+                owner,
+                lag);
+    }
+
+    private Verdict withoutContainer(Router router, @Nullable Timed<String> owner, Lag lag, Standing last) {
+        boolean readyElsewhere = others.values().stream()
+                .anyMatch(host -> host.isReady(router.address())
+                        && host.part(router.address()).counts());
+        return switch (router.kind()) {
+            case CONFIGURED -> byPorts(router, lag, last);
+            case SHARED ->
+                readyElsewhere && world.answer(new Question.Claimants()).isPresent()
+                        ? new Verdict(Fitness.OUTDONE, "its container is ready only on other hosts", true)
+                        : byPorts(router, lag, last);
+            // The first hand-over does not wait for a report: the successor may have become ready just now.
+            case SERVICE, UNUSABLE ->
+                claims.mayStillServe(router, owner)
+                        ? new Verdict(
+                                Fitness.OUTDONE,
+                                "its container is being stopped, or Docker does not answer",
+                                readyElsewhere || last.fitness() == Fitness.FIT)
+                        : new Verdict(Fitness.UNFIT, "no container is ready", false);
+        };
+    }
+
+    private Verdict byPorts(Router router, Lag lag, Standing last) {
+        boolean preempts = router.kind() != Kind.SERVICE;
+        if (!lag.missing().isEmpty()) {
+            boolean overdue = last.fitness() == Fitness.OUTDONE && !last.since().isWithin(PREEMPTION, world.now());
+            return new Verdict(
+                    Fitness.OUTDONE,
+                    "the other hosts get no answer at "
+                            + lag.missing().stream().map(port -> "port " + port).collect(Collectors.joining(", ")),
+                    lag.latest() == Comparison.BEHIND && (overdue || !preempts));
+        }
+        return lag.proven() || !preempts
+                ? new Verdict(Fitness.FIT, "it can serve", false)
+                : new Verdict(Fitness.UNPROVEN, "its ports have not answered yet", false);
+    }
+}

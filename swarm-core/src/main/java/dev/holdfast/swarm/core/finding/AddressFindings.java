@@ -1,0 +1,141 @@
+package dev.holdfast.swarm.core.finding;
+
+import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.peer.Serving;
+import dev.holdfast.swarm.core.peer.Serving.Claim;
+import dev.holdfast.swarm.core.peer.Serving.Kind;
+import dev.holdfast.swarm.core.peer.Serving.Router;
+import dev.holdfast.swarm.core.world.Following;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What is wrong with labels and addresses, and what to write instead. */
+public final class AddressFindings {
+    private AddressFindings() {}
+
+    /** {@return the findings} Only a manager with a leader sees the mistakes in a service's own settings. */
+    public static List<Finding> of(World world) {
+        List<ServiceAddress> addresses = ServiceAddress.all(world);
+        Set<String> allowed = addresses.stream().map(ServiceAddress::address).collect(Collectors.toSet());
+        return Stream.of(
+                        addresses.stream().flatMap(address -> ofAddress(address, world)),
+                        world.following().routers().stream().flatMap(router -> ofRouter(router, world.following())),
+                        world.following().containers().stream()
+                                .flatMap(container -> ofLabel(container.service(), container.label(), allowed)),
+                        world.value(new Question.Services()).stream()
+                                .flatMap(all -> all.services().stream())
+                                .flatMap(service -> ofService(service, allowed)))
+                .flatMap(Function.identity())
+                .distinct()
+                .limit(Serving.MAX_ADDRESSES)
+                .toList();
+    }
+
+    private static Stream<Finding> ofAddress(ServiceAddress one, World world) {
+        String address = one.address();
+        List<String> services = ServiceAddress.claims(world, address)
+                .map(Claim::service)
+                .distinct()
+                .sorted()
+                .toList();
+        Stream.Builder<Finding> found = Stream.builder();
+        if (services.size() > 1) {
+            found.add(
+                    new Finding(
+                            Code.ADDRESS_CLAIMED_TWICE,
+                            address,
+                            String.join(" and ", services) + " claim the same address, " + address + ".",
+                            List.of(
+                                    "Give each service its own address in holdfast.address, after: sudo holdfast address allow ADDRESS")));
+        }
+        if (one.ready().isEmpty()) {
+            found.add(new Finding(
+                    Code.ADDRESS_NOT_SERVED,
+                    address,
+                    "No container is ready for " + address + ".",
+                    List.of(
+                            "docker ps -a --filter label=holdfast.address=" + address
+                                    + "   # one must run and be healthy",
+                            "sudo holdfast address remove " + address + "   # if it is no longer needed")));
+        }
+        return found.build();
+    }
+
+    private static Stream<Finding> ofRouter(Router router, Following following) {
+        String self = following.self();
+        if (router.kind() == Kind.UNUSABLE) {
+            return Stream.of(new Finding(
+                    Code.ADDRESS_UNUSABLE,
+                    router.address(),
+                    router.address() + " can't follow a label on " + self
+                            + ": another instance has the address or its router id, or none has its IP version.",
+                    List.of(
+                            "sudo holdfast address remove " + router.address(),
+                            "sudo holdfast address allow " + router.address() + "   # on " + self)));
+        }
+        return Stream.ofNullable(following.standings().get(router.address()))
+                .filter(standing -> standing.lag().latest() == Following.Comparison.BEHIND
+                        && !standing.lag().missing().isEmpty())
+                .map(standing -> new Finding(
+                        Code.PORTS_SILENT,
+                        self,
+                        self + " leaves " + router.address() + " to another host: " + standing.why() + ".",
+                        List.of(
+                                "docker ps   # on " + self + ": does the task run?",
+                                "sysctl net.ipv4.ip_forward   # must be 1; also check the firewall")));
+    }
+
+    private static Stream<Finding> ofLabel(String service, String label, Set<String> allowed) {
+        return Claimant.addressesIn(label).stream()
+                .filter(address -> !allowed.contains(address))
+                .map(address -> AdvertiseAddress.literal(address) == null
+                        ? new Finding(
+                                Code.ADDRESS_NOT_ALLOWED,
+                                service,
+                                "The label holdfast.address of " + service + " is not an IP address.",
+                                List.of(
+                                        "Write it without a prefix length or a port, as in holdfast.address: 10.0.0.53"))
+                        : new Finding(
+                                Code.ADDRESS_NOT_ALLOWED,
+                                service,
+                                service + " claims " + address + ", which is not allowed.",
+                                List.of("sudo holdfast address allow " + address)));
+    }
+
+    private static Stream<Finding> ofService(SwarmService service, Set<String> allowed) {
+        String name = service.name();
+        if (service.claim().isEmpty()) {
+            return Stream.ofNullable(service.labels().get(Claimant.LABEL))
+                    .map(
+                            _ -> new Finding(
+                                    Code.ADDRESS_LABEL_MISPLACED,
+                                    name,
+                                    name + " has holdfast.address under deploy.labels, where workers can't see it.",
+                                    List.of(
+                                            "Move it to labels, beside image. With docker service create, use --container-label.")));
+        }
+        List<String> inHostMode = service.ports().stream()
+                .filter(SwarmService.PublishedPort::ingress)
+                .map(port -> "Under ports, write { target: PORT, published: " + port.port() + ", protocol: "
+                        + port.protocol() + ", mode: host }")
+                .limit(Serving.MAX_PORTS)
+                .toList();
+        return Stream.concat(
+                ofLabel(name, service.claim().get(), allowed),
+                inHostMode.isEmpty()
+                        ? Stream.empty()
+                        : Stream.of(new Finding(
+                                Code.ADDRESS_HIDES_CLIENT,
+                                name,
+                                name + " has its own address, but an ingress port hides its clients' addresses.",
+                                inHostMode)));
+    }
+}
