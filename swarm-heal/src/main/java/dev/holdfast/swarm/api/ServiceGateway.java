@@ -4,7 +4,6 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
-import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -26,13 +25,13 @@ public interface ServiceGateway {
         return new ApiReply.Ok<>(List.of());
     }
 
-    /** The ids of the services whose container on this engine has a volume that its successor will not get. */
-    default ApiReply<Set<String>> withUnnamedVolumes() {
-        return new ApiReply.Ok<>(Set.of());
-    }
+    /** Keeps a service on one host, by a constraint and the label {@value SwarmService#PIN}. A task that runs there goes on. */
+    @Changes
+    ApiReply<String> pin(String serviceId, String host);
 
-    /** Where the services may run, without their tasks; only a manager with a leader answers. */
-    ApiReply<Placements> placements();
+    /** Undoes {@link #pin}. */
+    @Changes
+    ApiReply<String> unpin(String serviceId);
 
     /** Like {@link #containers}, but includes frozen containers. */
     default ApiReply<List<TaskContainer>> allContainers() {

@@ -167,7 +167,8 @@ record DockerApi(EngineClient client, Duration timeout) {
                     text(labels.get("com.docker.swarm.node.id")),
                     SwarmService.isOn(text(labels.get("holdfast.once"))),
                     "paused".equals(container.getState()),
-                    false);
+                    false,
+                    Mounts.hasUnnamedVolume(container));
         });
     }
 

@@ -14,15 +14,16 @@ import com.github.dockerjava.api.model.SwarmNodeResources;
 import com.github.dockerjava.api.model.SwarmNodeSpec;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Placements;
-import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.SwarmNode.Traits;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import java.util.concurrent.TimeUnit;
 
 /** Reads {@link Placements} from the engine's HTTP API. */
 public final class DockerPlacements {
@@ -37,49 +38,35 @@ public final class DockerPlacements {
     }
 
     static ApiReply<Placements> read(DockerApi api) {
-        return DockerServiceGateway.tasks(api, DockerApi.filter("desired-state", "running"))
-                .map(tasks -> tasks.stream()
-                        .filter(task -> task.state().equals("running"))
-                        .collect(Collectors.groupingBy(
-                                SwarmTask::serviceId, Collectors.mapping(SwarmTask::nodeId, Collectors.toList()))))
-                .then(nodesByService -> read(api, nodesByService));
+        return api.list("/services", EngineService.class, DockerServiceGateway::service)
+                .then(services -> DockerServiceGateway.tasks(api, DockerApi.filter("desired-state", "running"))
+                        .map(tasks -> new Workload(services, tasks, false)))
+                .then(workload -> api.list("/nodes", SwarmNode.class, DockerSwarmGateway::node)
+                        .map(nodes -> Placements.of(workload, nodes)));
     }
 
-    static ApiReply<Placements> read(DockerApi api, Map<String, List<String>> nodesByService) {
-        return api.list("/services", EngineService.class, service -> service(service, nodesByService))
-                .map(all -> all.stream()
-                        .filter(service -> service.spec().wantsTasks())
-                        .sorted(Comparator.comparing(service -> service.spec().name()))
-                        .toList())
-                .then(services -> api.list("/nodes", SwarmNode.class, DockerPlacements::node)
-                        .map(nodes -> new Placements(nodes, services)));
-    }
-
-    private static Placements.Service service(EngineService service, Map<String, List<String>> nodesByService) {
+    static SwarmService.Template template(EngineService service) {
         List<String> architectures = orEmpty(service.placement().getPlatforms()).stream()
                 .map(platform -> text(platform.getArchitecture()))
                 .toList();
         ResourceSpecs reserved = Optional.ofNullable(service.template().getResources())
                 .map(ResourceRequirements::getReservations)
                 .orElseGet(ResourceSpecs::new);
-        return new Placements.Service(
-                DockerServiceGateway.service(service),
+        return new SwarmService.Template(
                 orEmpty(service.placement().getConstraints()),
                 architectures.contains("") ? List.of() : architectures,
                 new Placements.Resources(orZero(reserved.getNanoCPUs()), orZero(reserved.getMemoryBytes())),
-                nodesByService.getOrDefault(text(service.getId()), List.of()));
+                Optional.ofNullable(service.restart().getDelay())
+                        .map(TimeUnit.NANOSECONDS::toMillis)
+                        .orElse(SwarmService.Template.RESTART_DELAY_MILLIS),
+                Mounts.hasUnnamedVolume(service));
     }
 
-    private static Placements.Node node(SwarmNode listed) {
-        var node = DockerSwarmGateway.node(listed);
+    static Traits traits(SwarmNode listed) {
         Optional<SwarmNodeDescription> host = Optional.ofNullable(listed.getDescription());
         SwarmNodePlatform platform = host.map(SwarmNodeDescription::getPlatform).orElseGet(SwarmNodePlatform::new);
         SwarmNodeResources has = host.map(SwarmNodeDescription::getResources).orElseGet(SwarmNodeResources::new);
         Map<String, String> attributes = new HashMap<>(Map.of(
-                "node.id", node.id(),
-                "node.hostname", node.hostname(),
-                "node.role", node.role(),
-                "node.ip", node.address(),
                 "node.platform.os", text(platform.getOs()),
                 "node.platform.arch", text(platform.getArchitecture())));
         Optional.ofNullable(listed.getSpec())
@@ -90,12 +77,7 @@ public final class DockerPlacements {
                 .map(SwarmNodeEngineDescription::getLabels)
                 .orElse(Map.of())
                 .forEach((name, value) -> attributes.put("engine.labels." + name, value));
-        return new Placements.Node(
-                node.id(),
-                node.hostname(),
-                node.address(),
-                node.isReady() && node.availability().equals("active"),
-                attributes,
-                new Placements.Resources(orZero(has.getNanoCPUs()), orZero(has.getMemoryBytes())));
+        return new Traits(
+                attributes, new Placements.Resources(orZero(has.getNanoCPUs()), orZero(has.getMemoryBytes())));
     }
 }

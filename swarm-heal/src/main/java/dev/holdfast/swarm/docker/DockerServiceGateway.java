@@ -23,7 +23,6 @@ import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
-import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -93,13 +92,31 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<Set<String>> withUnnamedVolumes() {
-        return RestartRisk.withUnnamedVolumes(api);
+    public ApiReply<String> pin(String serviceId, String host) {
+        return api.update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> {
+            removePin(spec);
+            spec.withObject("/Labels").put(SwarmService.PIN, host);
+            spec.withArray("/TaskTemplate/Placement/Constraints").add(SwarmService.constraintFor(host));
+        });
     }
 
     @Override
-    public ApiReply<Placements> placements() {
-        return DockerPlacements.read(api, Map.of());
+    public ApiReply<String> unpin(String serviceId) {
+        return api.update("/services/" + serviceId, "&registryAuthFrom=spec", DockerServiceGateway::removePin);
+    }
+
+    /** Removes the label and one constraint from a service's spec. A second one of the same text is the user's. */
+    static void removePin(ObjectNode spec) {
+        JsonNode host = spec.path("Labels") instanceof ObjectNode labels ? labels.remove(SwarmService.PIN) : null;
+        if (host != null && spec.at("/TaskTemplate/Placement/Constraints") instanceof ArrayNode all) {
+            all.remove(all.valueStream()
+                    .map(JsonNode::asText)
+                    .toList()
+                    .lastIndexOf(SwarmService.constraintFor(host.asText())));
+            if (all.isEmpty()) {
+                spec.withObject("/TaskTemplate/Placement").remove("Constraints");
+            }
+        }
     }
 
     @Override
@@ -311,6 +328,9 @@ public final class DockerServiceGateway implements ServiceGateway {
         labels.compute(
                 SwarmService.CLAIM,
                 (_, _) -> orEmpty(service.container().getLabels()).get(Claimant.LABEL));
+        for (String name : List.of(SwarmService.DATA, SwarmService.ESSENTIAL)) {
+            labels.computeIfAbsent(name, orEmpty(service.container().getLabels())::get);
+        }
         List<SwarmService.PublishedPort> ports = orEmpty(service.endpoint().getPorts()).stream()
                 .filter(port -> port.getPublishedPort() > 0)
                 .map(port -> new SwarmService.PublishedPort(
@@ -328,8 +348,9 @@ public final class DockerServiceGateway implements ServiceGateway {
                 ports,
                 service.getVersion() == null ? 0 : orZero(service.getVersion().getIndex()),
                 update.isPresent() && !name(update).endsWith("completed"),
-                RestartRisk.hasLocalData(service),
-                service.restart().getCondition() == ServiceRestartCondition.NONE);
+                Mounts.hasLocalData(service),
+                service.restart().getCondition() == ServiceRestartCondition.NONE,
+                DockerPlacements.template(service));
     }
 
     /** The model knows no jobs. A mode of a newer engine counts as one too, so its tasks are left alone. */

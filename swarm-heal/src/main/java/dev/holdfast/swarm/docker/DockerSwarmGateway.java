@@ -279,6 +279,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 address,
                 node.getVersion() == null ? 0 : orZero(node.getVersion().getIndex()),
                 Set.copyOf(spec.map(SwarmNodeSpec::getLabels).orElse(Map.of()).keySet()),
-                manager);
+                manager,
+                DockerPlacements.traits(node));
     }
 }

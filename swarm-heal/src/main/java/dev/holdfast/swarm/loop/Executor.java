@@ -20,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -146,6 +147,9 @@ final class Executor {
             case Call.Remove node -> ports.administration().removeNode(node.subject());
 
             // Data.
+            case Call.Pin pin -> forEach(pin.ties(), tie -> ports.services().pin(tie.serviceId(), tie.host()));
+            case Call.Unpin unpin ->
+                forEach(unpin.ties(), tie -> ports.services().unpin(tie.serviceId()));
         };
     }
 
@@ -156,5 +160,11 @@ final class Executor {
         SwarmSnapshot seen = Objects.requireNonNull(world.get().engine().snapshot());
         String text = answer.text() + "; afterwards: " + seen.state() + ", " + seen.detail();
         return leads ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
+    }
+
+    /** All at once, because Swarm does not wait. A failure stops none of the others. */
+    private ApiReply<String> forEach(List<Call.Tie> ties, Function<Call.Tie, ApiReply<String>> change) {
+        return ports.threads().map(ties, change).stream()
+                .reduce(new ApiReply.Ok<>("done"), (first, next) -> first.then(_ -> next));
     }
 }

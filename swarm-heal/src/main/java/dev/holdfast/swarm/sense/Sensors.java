@@ -3,6 +3,7 @@ package dev.holdfast.swarm.sense;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -10,9 +11,14 @@ import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Answers each {@link Question}. Blocks, but never for ever. Thread-safe. */
 public final class Sensors {
@@ -37,7 +43,6 @@ public final class Sensors {
     }
 
     /** @param world for what is too large to be part of a question */
-    @SuppressWarnings("UnusedVariable") // TEMPORARY
     private Object answer(Question<?> question, World world) {
         return switch (question) {
             case Question.Poll _ -> poll();
@@ -56,6 +61,7 @@ public final class Sensors {
             // The managers.
 
             // Data.
+            case Question.LivingNodes _ -> livingNodes(world.memory().tasks());
 
             // Addresses of services.
             case Question.Claimants _ -> ports.services().claimants();
@@ -69,6 +75,23 @@ public final class Sensors {
                 SwarmClassifier.classify(engine.observe(), ports.clock().nanos()),
                 engine.dataFolder(),
                 engine.hasLiveRestore());
+    }
+
+    private Set<String> livingNodes(TaskMap map) {
+        List<TaskMap.Node> others = map.nodes().values().stream()
+                .filter(node ->
+                        !node.id().equals(map.nodeId()) && !node.address().isEmpty())
+                .toList();
+        return ports
+                .threads()
+                .map(
+                        others,
+                        node -> Optional.of(node.id())
+                                .filter(_ ->
+                                        ports.managers().answers(new Endpoint(node.address(), Endpoint.GOSSIP_PORT))))
+                .stream()
+                .flatMap(Optional::stream)
+                .collect(Collectors.toSet());
     }
 
     private static ApiReply<Workload> workload(ServiceGateway engine) {

@@ -234,7 +234,7 @@ class DockerServiceGatewayTest {
         String container = """
         {"Labels":{"holdfast.data":"%s","com.docker.swarm.task.id":"task7"},"Mounts":[{"Name":"%s"}]}
         """.formatted(label, name.replace("HEX", "0f".repeat(32)));
-        assertThat(RestartRisk.hasUnnamedVolume(EngineJson.JSON.readValue(container, Container.class)))
+        assertThat(Mounts.hasUnnamedVolume(EngineJson.JSON.readValue(container, Container.class)))
                 .isEqualTo(unnamed);
     }
 }

@@ -3,7 +3,6 @@ package dev.holdfast.swarm.services;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
-import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
@@ -46,7 +45,12 @@ public class FakeServices implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<Placements> placements() {
+    public ApiReply<String> pin(String serviceId, String host) {
+        return new ApiReply.NotAsked<>();
+    }
+
+    @Override
+    public ApiReply<String> unpin(String serviceId) {
         return new ApiReply.NotAsked<>();
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -51,7 +52,49 @@ public record Placements(List<Node> nodes, List<Service> services) {
             List<String> nodeIds) {}
 
     /** What a node has or a task reserves: billionths of a CPU, and bytes of memory. */
-    public record Resources(long nanoCpus, long memoryBytes) {}
+    public record Resources(long nanoCpus, long memoryBytes) {
+        public static final Resources NONE = new Resources(0, 0);
+    }
+
+    /** {@return the placements in a leader's lists} */
+    public static Placements of(Workload workload, List<SwarmNode> nodes) {
+        var tasksOf = SwarmTask.byService(workload.tasks());
+        return new Placements(
+                nodes.stream().map(Placements::node).toList(),
+                workload.services().stream()
+                        .filter(SwarmService::wantsTasks)
+                        .sorted(Comparator.comparing(SwarmService::name))
+                        .map(spec -> new Service(
+                                spec,
+                                spec.template().constraints(),
+                                spec.template().architectures(),
+                                spec.template().reserved(),
+                                tasksOf.apply(spec).stream()
+                                        .filter(SwarmTask::isRunning)
+                                        .map(SwarmTask::nodeId)
+                                        .toList()))
+                        .toList());
+    }
+
+    private static Node node(SwarmNode node) {
+        Map<String, String> attributes = new HashMap<>(node.traits().attributes());
+        attributes.putAll(Map.of(
+                "node.id",
+                node.id(),
+                "node.hostname",
+                node.hostname(),
+                "node.role",
+                node.role(),
+                "node.ip",
+                node.address()));
+        return new Node(
+                node.id(),
+                node.hostname(),
+                node.address(),
+                node.isReady() && node.isActive(),
+                attributes,
+                node.traits().resources());
+    }
 
     /** {@return why a new task of the service can't start on the node; empty if it can} */
     public Optional<String> obstacle(Service service, Node node) {

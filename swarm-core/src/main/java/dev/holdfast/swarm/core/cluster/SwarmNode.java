@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -25,11 +26,43 @@ public record SwarmNode(
         String address,
         long version,
         Set<String> labels,
-        @Nullable Manager manager) {
+        @Nullable Manager manager,
+        Traits traits) {
+
+    /**
+     * What the scheduler knows besides.
+     *
+     * @param attributes its platform and labels, by their names in constraints
+     */
+    public record Traits(Map<String, String> attributes, Placements.Resources resources) {}
+
+    /** A node without traits. */
+    public SwarmNode(
+            String id,
+            String hostname,
+            String role,
+            String availability,
+            String state,
+            String address,
+            long version,
+            Set<String> labels,
+            @Nullable Manager manager) {
+        this(
+                id,
+                hostname,
+                role,
+                availability,
+                state,
+                address,
+                version,
+                labels,
+                manager,
+                new Traits(Map.of(), Placements.Resources.NONE));
+    }
 
     /** {@return a copy with another raft membership} */
     public SwarmNode withManager(Manager other) {
-        return new SwarmNode(id, hostname, role, availability, state, address, version, labels, other);
+        return new SwarmNode(id, hostname, role, availability, state, address, version, labels, other, traits);
     }
 
     /** {@return whether its role is manager, whether or not it takes part in raft} */

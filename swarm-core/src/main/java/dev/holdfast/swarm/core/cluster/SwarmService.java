@@ -1,8 +1,10 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The specification of a service.
@@ -25,7 +27,17 @@ public record SwarmService(
         long version,
         boolean changing,
         boolean localData,
-        boolean oneShot) {
+        boolean oneShot,
+        Template template) {
+
+    /** The label that marks a constraint as Holdfast's. Its value is the host's name. */
+    public static final String PIN = "holdfast.pin";
+
+    /** The label by which an operator gives up the data on some hosts. Its value is their names, with commas. */
+    public static final String ABANDON = "holdfast.abandon";
+
+    public static final String DATA = "holdfast.data";
+    public static final String ESSENTIAL = "holdfast.essential";
 
     /** The replica count that marks a global service. */
     public static final int GLOBAL = -1;
@@ -38,6 +50,42 @@ public record SwarmService(
     public SwarmService {
         labels = Map.copyOf(labels);
         ports = List.copyOf(ports);
+    }
+
+    /** A service that may run anywhere. */
+    public SwarmService(
+            String id,
+            String name,
+            int replicas,
+            Map<String, String> labels,
+            List<PublishedPort> ports,
+            long version,
+            boolean changing,
+            boolean localData,
+            boolean oneShot) {
+        this(id, name, replicas, labels, ports, version, changing, localData, oneShot, Template.of(List.of()));
+    }
+
+    /**
+     * Where and when Swarm starts a new task.
+     *
+     * @param architectures for which its image exists; empty means all
+     * @param unnamedVolume whether it mounts a volume that no other task gets. Only containers show those of the image
+     */
+    public record Template(
+            List<String> constraints,
+            List<String> architectures,
+            Placements.Resources reserved,
+            long restartDelayMillis,
+            boolean unnamedVolume) {
+
+        /** Docker's default. */
+        public static final long RESTART_DELAY_MILLIS = 5000;
+
+        /** {@return Docker's defaults, with these constraints} */
+        public static Template of(List<String> constraints) {
+            return new Template(constraints, List.of(), Placements.Resources.NONE, RESTART_DELAY_MILLIS, false);
+        }
     }
 
     /**
@@ -76,6 +124,40 @@ public record SwarmService(
 
     /** {@return whether these labels allow a task to start without the data of the one before} */
     public static boolean isMovable(Map<String, String> labels) {
-        return "movable".equals(labels.get("holdfast.data"));
+        return "movable".equals(labels.get(DATA));
+    }
+
+    /** {@return whether its loss is worth a force that stops other services} */
+    public boolean isEssential() {
+        return !labels.getOrDefault(ESSENTIAL, "").matches("(?i)false|no|off|0");
+    }
+
+    /** {@return the constraint that keeps a service on a host} A name outlasts a rejoin; a node id does not. */
+    public static String constraintFor(String host) {
+        return "node.hostname==" + host;
+    }
+
+    /** {@return whether Holdfast keeps it on one host} */
+    public boolean isPinned() {
+        String host = labels.get(PIN);
+        return host != null && template.constraints().contains(constraintFor(host));
+    }
+
+    /** {@return whether an operator has removed the constraint of a pin} A deploy removes the label too. */
+    public boolean isReleased() {
+        return labels.containsKey(PIN) && !isPinned();
+    }
+
+    /** {@return whether an operator has given up its data on that host} */
+    public boolean abandons(String host) {
+        return !host.isEmpty()
+                && List.of(labels.getOrDefault(ABANDON, "").split(",", -1)).contains(host);
+    }
+
+    /** {@return a copy with only what is worth remembering for a time without a leader} */
+    public SwarmService brief() {
+        Map<String, String> kept = new HashMap<>(labels);
+        kept.keySet().retainAll(Set.of(PIN, ABANDON, DATA, ESSENTIAL));
+        return new SwarmService(id, name, replicas, kept, List.of(), 0, changing, localData, oneShot, template);
     }
 }

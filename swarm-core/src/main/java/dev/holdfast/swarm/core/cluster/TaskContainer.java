@@ -1,5 +1,9 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
 /**
  * A running container of a service on this engine, which lists it even without a leader.
  *
@@ -10,6 +14,7 @@ package dev.holdfast.swarm.core.cluster;
  *     labels
  * @param paused whether somebody paused it with {@code docker pause}
  * @param frozen whether this agent has frozen it, because it must not run twice
+ * @param unnamedVolume whether it has a volume that its successor will not get
  */
 public record TaskContainer(
         String container,
@@ -19,9 +24,31 @@ public record TaskContainer(
         String nodeId,
         boolean labelled,
         boolean paused,
-        boolean frozen) {
+        boolean frozen,
+        boolean unnamedVolume) {
+
+    /** A container without an unnamed volume. */
+    public TaskContainer(
+            String container,
+            String taskId,
+            String serviceId,
+            String service,
+            String nodeId,
+            boolean labelled,
+            boolean paused,
+            boolean frozen) {
+        this(container, taskId, serviceId, service, nodeId, labelled, paused, frozen, false);
+    }
 
     public TaskContainer withFrozen(boolean now) {
-        return new TaskContainer(container, taskId, serviceId, service, nodeId, labelled, paused, now);
+        return new TaskContainer(container, taskId, serviceId, service, nodeId, labelled, paused, now, unnamedVolume);
+    }
+
+    /** {@return the ids of the services of those that have an unnamed volume} */
+    public static Set<String> withUnnamedVolume(List<TaskContainer> all) {
+        return all.stream()
+                .filter(TaskContainer::unnamedVolume)
+                .map(TaskContainer::serviceId)
+                .collect(Collectors.toSet());
     }
 }

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -67,9 +68,10 @@ public record Gate(List<Check> checks) {
         return wish instanceof Plan.Act act ? admit(act, rule, world) : wish;
     }
 
-    /** {@return the wish, or the objection of the first check that has one} */
+    /** {@return the wish, or the objection of the first check that has one} If only pins are missing, they take its place. */
     public Plan admit(Plan.Act wish, Rule rule, World world) {
         boolean ordered = wish.reason() == Reason.ORDERED;
+        Plan next = wish;
         for (Check check : checks) {
             Plan objection = switch (check) {
                 case GRACE -> grace(wish, rule, world);
@@ -79,20 +81,25 @@ public record Gate(List<Check> checks) {
                 case FRESH ->
                     stale(wish, rule, world).isEmpty() ? null : new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
                 case QUORUM -> quorum(wish, world);
-                case DATA -> null; // TEMPORARY
+                case DATA -> DataCheck.of(wish, world);
                 case TURN -> ordered ? null : turn(wish, world);
                 case OBSERVE -> !ordered && onlyObserves(wish.action(), world) ? new Plan.Would(wish) : null;
             };
-            if (objection != null) {
+            if (objection instanceof Plan.Act pin) {
+                next = Objects.requireNonNullElse(world.history().overLimit(pin.call(), world.now()), pin);
+            } else if (objection != null) {
                 return objection;
             }
         }
-        return wish;
+        return next;
     }
 
     /** {@return all that a wish and its admission rest on} */
     public static List<Need> needs(Plan.Act wish, Rule rule, World world) {
         List<Need> needs = new ArrayList<>(rule.needs(world));
+        // Pins that stand in for a wish rest on the same facts.
+        needs.addAll(DataCheck.needs(
+                wish.action() == Action.PIN && rule.decide(world) instanceof Plan.Act own ? own : wish, world));
         if (isAnnounced(wish, world) && wish.action().scope() == Action.Scope.CLUSTER) {
             world.agents(Hosts.PRESENT)
                     .forEach(other -> needs.add(new Need(new Question.Report(other.agent()), LAST_LOOK)));

@@ -39,8 +39,11 @@ public enum Action implements LabelledEnum {
     DEMOTE(Call.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
     REMOVE(Call.Remove.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
 
-// Data.
-;
+    // Data.
+    PIN(Call.Pin.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
+    /** It takes its turn, because another host may be relying on the pin. */
+    UNPIN(Call.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.FINISHES),
+    ;
 
     /** Whom an action concerns. */
     public enum Scope implements LabelledEnum {
@@ -63,6 +66,8 @@ public enum Action implements LabelledEnum {
     public enum Risk implements LabelledEnum {
         /** Swarm may start them elsewhere, without their data. */
         STOPS_TASKS,
+        /** The service that is its subject gets new tasks, on any host. */
+        STARTS_TASKS,
         /** This manager is away for a while. */
         COSTS_A_VOTE,
         /** The quorum changes. */

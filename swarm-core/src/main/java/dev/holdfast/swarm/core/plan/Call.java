@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.plan;
 
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
 import java.util.List;
@@ -60,4 +61,21 @@ public sealed interface Call {
     record Remove(String subject) implements Call {}
 
     // ---- data
+
+    /** A service, and the name of the host that has its data. */
+    record Tie(String serviceId, String service, String host) {
+
+        /** {@return them, for people} */
+        public static String text(List<Tie> ties) {
+            return Excerpt.join(
+                    ", ",
+                    ties.stream().map(tie -> tie.service + " on " + tie.host).toList());
+        }
+    }
+
+    /** Keeps services on their hosts, the most urgent first. */
+    record Pin(List<Tie> ties) implements Call {}
+
+    /** Lets them go again. */
+    record Unpin(List<Tie> ties) implements Call {}
 }

@@ -103,7 +103,7 @@ public enum Reason implements LabelledEnum {
     ADVERTISE_ADDRESS_NOT_LOCAL("the advertise address is not on this host"),
     /** Loopback, unspecified or multicast. */
     ADVERTISE_ADDRESS_UNUSABLE("the advertise address cannot be reached by other hosts"),
-    DATA_AT_RISK("after a force, a service could start without its data"),
+    DATA_AT_RISK("a service could start without its data"),
     DATA_UNKNOWN("this agent does not know what ran where, so after a force a service could start without its data"),
     /** The state directory cannot be written: a force would leave no trace and could not be counted. */
     STATE_NOT_SAVED("the state directory cannot be read or written"),
@@ -182,6 +182,11 @@ public enum Reason implements LabelledEnum {
     WOULD_LOSE_QUORUM("the remaining managers would have no quorum"),
     NOT_ENOUGH_NODES("there are not enough healthy nodes for so many managers"),
     CHANGE_STUCK("a change of the managers does not take effect"),
+
+    // Data.
+
+    KEEP_WITH_DATA("Swarm could start these services without their data; a pin costs their docker service rollback"),
+    BACK_AT_HOME("these services run with their data again, and need their pins no more"),
 
     // Tasks that must not run twice.
 

@@ -10,9 +10,10 @@ import dev.holdfast.swarm.core.time.Timed;
  *
  * @param dataFolder where the engine keeps its data
  */
-public record Memory(boolean everInSwarm, String dataFolder, KnownManagers known, Copy copy) {
+public record Memory(boolean everInSwarm, String dataFolder, KnownManagers known, Copy copy, TaskMap tasks) {
 
-    public static final Memory EMPTY = new Memory(false, "/var/lib/docker", KnownManagers.NONE, Copy.NONE);
+    public static final Memory EMPTY =
+            new Memory(false, "/var/lib/docker", KnownManagers.NONE, Copy.NONE, TaskMap.NONE);
 
     /** @param world has the answer already */
     Memory after(Observation seen, World world) {
@@ -26,6 +27,7 @@ public record Memory(boolean everInSwarm, String dataFolder, KnownManagers known
                 everInSwarm || !snapshot.nodeId().isEmpty() || snapshot.state() == SwarmState.LOCKED,
                 poll.value().dataFolder().isEmpty() ? dataFolder : poll.value().dataFolder(),
                 polled ? known.after(snapshot) : known,
-                polled ? copy.after(snapshot) : copy);
+                polled ? copy.after(snapshot) : copy,
+                tasks.after(answer.question(), world));
     }
 }

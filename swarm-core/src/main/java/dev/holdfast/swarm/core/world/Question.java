@@ -80,6 +80,9 @@ public sealed interface Question<T> {
 
     // ---- data
 
+    /** The ids of the other nodes of the {@link TaskMap} whose engine accepts connections. Needs no leader. */
+    record LivingNodes() implements Question<Set<String>> {}
+
     // ---- addresses of services
 
     /** The containers on this host that want an address. Needs no Swarm. */

@@ -10,10 +10,10 @@ import java.util.List;
  *
  * @param wishes what the rules want, and since when without a break
  */
-public record Timers(Moment started, List<Timed<Plan.Act>> wishes, Following following) {
+public record Timers(Moment started, List<Timed<Plan.Act>> wishes, Following following, SignsOfLife signs) {
 
     static Timers start(Moment now) {
-        return new Timers(now, List.of(), Following.NONE);
+        return new Timers(now, List.of(), Following.NONE, SignsOfLife.NONE);
     }
 
     /** {@return since when a rule has wanted this; {@code now} if it is new} */
@@ -30,7 +30,8 @@ public record Timers(Moment started, List<Timed<Plan.Act>> wishes, Following fol
         return new Timers(
                 started,
                 seen instanceof Observation.Planned planned ? wished(planned, world.now()) : wishes,
-                following.after(seen));
+                following.after(seen),
+                signs.after(seen, world));
     }
 
     private List<Timed<Plan.Act>> wished(Observation.Planned planned, Moment now) {

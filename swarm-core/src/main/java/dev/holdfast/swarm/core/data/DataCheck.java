@@ -1,0 +1,181 @@
+package dev.holdfast.swarm.core.data;
+
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Need;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Whether an action could part a service from its data, and which pins prevent that. */
+public final class DataCheck {
+
+    private static final Duration EVERY = Duration.ofSeconds(15);
+
+    private DataCheck() {}
+
+    /** {@return what {@link #of} must know} */
+    public static List<Need> needs(Plan.Act wish, World world) {
+        return movesTasks(wish.action()) && world.engine().is(SwarmState.HAS_LEADER)
+                ? List.of(new Need(new Question.Services(), EVERY), new Need(new Question.Containers(), EVERY))
+                : List.of();
+    }
+
+    /** {@return whether Swarm may start tasks on other hosts because of it} */
+    public static boolean movesTasks(Action action) {
+        return action.risks().contains(Action.Risk.STOPS_TASKS)
+                || action.risks().contains(Action.Risk.STARTS_TASKS);
+    }
+
+    /** {@return null if a wish is safe; a {@link Plan.Act} if it is safe after those pins; otherwise why it is not} */
+    public static @Nullable Plan of(Plan.Act wish, World world) {
+        // No node leaves without a join token, and the manager that gives it asks beforeLeave.
+        if (!movesTasks(wish.action()) || wish.action() == Action.LEAVE || wish.reason() == Reason.ORDERED) {
+            return null;
+        }
+        if (wish.action() == Action.FORCE && world.engine().is(SwarmState.NO_LEADER)) {
+            return ofForce(world);
+        }
+        SwarmState state = world.engine().state();
+        if (state != null && (SwarmState.isOutOfOrder(state) || state == SwarmState.INACTIVE)) {
+            // The node has stopped, so its tasks are given up already.
+            return null;
+        }
+        List<TaskContainer> containers = world.value(new Question.Containers()).orElse(null);
+        if (containers == null || !knowsServices(world)) {
+            return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
+        }
+        TaskMap map = world.memory().tasks();
+        List<Exposure> all = Exposure.all(map, unnamedHere(world));
+        if (wish.action().risks().contains(Action.Risk.STARTS_TASKS)) {
+            Predicate<Exposure> started = one -> one.spec().id().equals(wish.subject());
+            return protect(all, started, started, map);
+        }
+        Set<String> here = containers.stream().map(TaskContainer::serviceId).collect(Collectors.toSet());
+        Predicate<Exposure> stopped = one -> here.contains(one.spec().id());
+        // While the only manager is away, any node may miss its heartbeats.
+        return protect(
+                all,
+                stopped,
+                one -> !one.spec().oneShot()
+                        && (world.engine().leadsAlone() || isOn(one, map.nodeId(), map) || stopped.test(one)),
+                map);
+    }
+
+    /** {@return the same for another node that wants to leave and join again} */
+    public static @Nullable Plan beforeLeave(World world, String nodeId) {
+        if (!knowsServices(world)) {
+            return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
+        }
+        TaskMap map = world.memory().tasks();
+        TaskMap.Node node = map.nodes().get(nodeId);
+        // The tasks of a lost node are replaced whether it leaves or not.
+        boolean keepsTasks = node != null && node.lost() == null;
+        return protect(
+                Exposure.all(map),
+                one -> keepsTasks && one.service().nodes().contains(nodeId),
+                one -> !one.spec().oneShot() && isOn(one, nodeId, map),
+                map);
+    }
+
+    private static boolean knowsServices(World world) {
+        return world.engine().is(SwarmState.HAS_LEADER)
+                && world.value(new Question.Services()).isPresent();
+    }
+
+    private static boolean isOn(Exposure one, String nodeId, TaskMap map) {
+        return one.homes().contains(map.host(nodeId));
+    }
+
+    private static @Nullable Plan protect(
+            List<Exposure> all, Predicate<Exposure> stopped, Predicate<Exposure> toPin, TaskMap map) {
+        Plan refusal = refuse(all.stream().filter(stopped), ". To allow it: ");
+        return refusal != null ? refusal : pin(ties(all.stream().filter(toPin), map));
+    }
+
+    /** {@return the act that makes these pins; null if there are none} */
+    public static @Nullable Plan pin(List<Call.Tie> ties) {
+        return ties.isEmpty() ? null : new Plan.Act(new Call.Pin(ties), Reason.KEEP_WITH_DATA, Call.Tie.text(ties));
+    }
+
+    /**
+     * {@return why a force without a leader could part a service from its data, in spite of the pins that follow it; null if it can't}
+     * It concerns every host: this one's tasks stop, other managers must join again, and a worker counts as lost unless it finds the
+     * new leader within 30 s.
+     */
+    public static @Nullable Plan ofForce(World world) {
+        String wayOut = "start the other managers, or accept that with holdfast heal now";
+        Survivors survivors = Survivors.of(world);
+        if (survivors == null) {
+            return new Plan.Refuse(Reason.DATA_UNKNOWN, wayOut);
+        }
+        TaskMap map = world.memory().tasks();
+        Set<String> living = survivors.nodes();
+        return refuse(
+                Exposure.all(map, unnamedHere(world)).stream()
+                        .filter(one -> !one.spec().oneShot())
+                        .filter(one -> one.kind() == Exposure.Kind.UNNAMED_VOLUME
+                                || living.stream()
+                                        .anyMatch(node -> map.mayStart(one.service(), node)
+                                                && !one.homes().equals(List.of(map.host(node)))))
+                        .map(one -> one.kind() == Exposure.Kind.PINNABLE && mayRunElsewhere(one, survivors, map)
+                                ? new Exposure(one.service(), one.homes(), Exposure.Kind.MOVING)
+                                : one.pinnedLate(Set.of(map.host(map.nodeId())))),
+                "; " + wayOut + ". To prevent it, while there is a leader: ");
+    }
+
+    private static boolean mayRunElsewhere(Exposure one, Survivors survivors, TaskMap map) {
+        Stream<String> running = survivors.listed().entrySet().stream()
+                .filter(node -> node.getValue().contains(one.spec().id()))
+                .map(Map.Entry::getKey);
+        return !Stream.concat(running, one.service().starting().stream())
+                .map(map::host)
+                .allMatch(one.homes()::contains);
+    }
+
+    /** {@return the pins that must follow a force} Also after an order, as far as they can. */
+    public static List<Call.Tie> pinsForForce(World world) {
+        TaskMap map = world.memory().tasks();
+        return ties(Exposure.all(map).stream().filter(one -> !one.spec().oneShot()), map);
+    }
+
+    /** This host's come first: Swarm replaces its tasks after seconds, and those of lost hosts after half a minute. */
+    private static List<Call.Tie> ties(Stream<Exposure> exposed, TaskMap map) {
+        return exposed.flatMap(one -> one.tie(map).stream())
+                .sorted(Comparator.comparing(tie -> !tie.host().equals(map.host(map.nodeId()))))
+                .toList();
+    }
+
+    private static Set<String> unnamedHere(World world) {
+        return TaskContainer.withUnnamedVolume(
+                world.value(new Question.Containers()).orElse(List.of()));
+    }
+
+    private static @Nullable Plan refuse(Stream<Exposure> exposed, String advice) {
+        List<Exposure> lost =
+                exposed.filter(one -> one.kind() != Exposure.Kind.PINNABLE).toList();
+        return lost.isEmpty()
+                ? null
+                : new Plan.Refuse(
+                        Reason.DATA_AT_RISK,
+                        Excerpt.join("; ", lost.stream().map(Exposure::text).toList()) + advice
+                                + Excerpt.join(
+                                        "; ",
+                                        lost.stream().map(Exposure::remedy).toList())
+                                + "; or, if that data may go, add the label holdfast.data=movable");
+    }
+}

@@ -1,0 +1,76 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * The {@linkplain TaskMap.Node#host hosts} that have data of one service.
+ *
+ * @param current where its tasks last ran, sorted. The newest task may be elsewhere, with an empty volume
+ * @param left where it ran before it was moved, the earliest first
+ */
+public record Homes(List<String> current, List<String> left) {
+
+    static final Homes NONE = new Homes(List.of(), List.of());
+
+    private static final Set<String> RAN = Set.of("running", "complete");
+
+    /** A task also gets there without having started. */
+    private static final Set<String> MAY_HAVE_RUN = Set.of("shutdown", "failed", "orphaned");
+
+    private static final int MAX_LEFT = 10;
+
+    Homes renamed(Map<String, String> names) {
+        UnaryOperator<List<String>> rename = hosts -> hosts.stream()
+                .map(host -> names.getOrDefault(host, host))
+                .distinct()
+                .toList();
+        return new Homes(rename.apply(current), rename.apply(left));
+    }
+
+    /** @param rejoined whether this node has joined again since it last looked */
+    Homes after(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf, boolean rejoined) {
+        Comparator<SwarmTask> newer = Comparator.comparing(SwarmTask::isRunning).thenComparing(SwarmTask::at);
+        Map<Integer, SwarmTask> bySlot = tasks.stream()
+                .filter(task -> RAN.contains(task.state())
+                        || (MAY_HAVE_RUN.contains(task.state())
+                                && (current.isEmpty() || current.contains(hostOf.apply(task.nodeId())))))
+                .collect(Collectors.toMap(SwarmTask::slot, task -> task, BinaryOperator.maxBy(newer)));
+        List<SwarmTask> last = bySlot.values().stream()
+                .sorted(newer.reversed())
+                .limit(spec.replicas())
+                .toList();
+        Set<String> now = new TreeSet<>();
+        // Swarm prunes its history, so an old task on a host that was left proves nothing.
+        last.stream()
+                .filter(task -> task.isRunning() || !left.contains(hostOf.apply(task.nodeId())))
+                .forEach(task -> now.add(hostOf.apply(task.nodeId())));
+        if (now.isEmpty() || last.size() < spec.replicas()) {
+            now.addAll(current);
+        }
+        Set<String> behind = new LinkedHashSet<>(left);
+        if (!current.containsAll(now)) {
+            // An operator who brings it back has chosen. If a heal did, nobody knows yet of what was written meanwhile.
+            if (!left.isEmpty() && now.contains(left.getFirst()) && !spec.isPinned() && !rejoined) {
+                behind.clear();
+            } else {
+                behind.addAll(current);
+            }
+        }
+        return new Homes(
+                List.copyOf(now),
+                behind.stream()
+                        .filter(host -> !now.contains(host) && !spec.abandons(host))
+                        .limit(MAX_LEFT)
+                        .toList());
+    }
+}
