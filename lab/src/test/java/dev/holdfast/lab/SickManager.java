@@ -19,7 +19,7 @@ enum SickManager implements SwarmTrial.Story {
         void sicken(SwarmTrial trial, Dockerd engine) {
             NodeCertificate certificate = NodeCertificate.of(engine);
             // Whoever does not know the new authority joins nobody that has it.
-            certificate.awaitKnown(engine.host().folder().resolve("state/own-node.json"));
+            certificate.awaitKnown(engine.host().folder().resolve("state/memory.json"));
             engine.kill();
             certificate.expire();
         }

@@ -136,7 +136,7 @@ public final class SwarmSupervisor implements AutoCloseable {
                         docker,
                         container -> once().filter(keeper -> keeper.isFrozen(container))
                                 .isPresent()),
-                new DockerSwarmAdministration(docker, engine, folder),
+                new DockerSwarmAdministration(docker, engine),
                 new ThisHost(),
                 new TcpManagerProbe(answers.or(_ -> oneWayCut.isCut())),
                 new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),

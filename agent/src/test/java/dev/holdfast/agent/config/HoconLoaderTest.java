@@ -303,7 +303,7 @@ class HoconLoaderTest {
             swarm.heal.max-attempts = 0                   | max-attempts     | 0         | OUT_OF_RANGE | 1..100
             swarm.managers.target = 4                     | managers.target   | 4         | OUT_OF_RANGE | 1, 3, 5 or 7
             swarm.managers.target = 9                     | managers.target   | 9         | OUT_OF_RANGE | 1..7
-            swarm.managers.mode = yes                     | managers.mode     | yes       | OUT_OF_RANGE | off, observe, on
+            swarm.managers.mode = yes                     | managers.mode     | yes       | OUT_OF_RANGE | off, repair, observe, on
             swarm.managers.dead-after = 59s               | dead-after        | 59s       | OUT_OF_RANGE | 60s..1d
             swarm.heal.rejoin = never                     | heal.rejoin       | never     | OUT_OF_RANGE | off, auto, force
             swarm.heal.cooldown = 0s                      | cooldown         | 0s        | OUT_OF_RANGE | 1s..1d

@@ -1,8 +1,10 @@
 package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.NodeAddresses;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import java.net.InetAddress;
@@ -15,11 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public interface SwarmAdministration {
 
-    /** {@return whether the engine last reported {@code live-restore}, with which it leaves a Swarm but joins none} */
-    boolean hasLiveRestore();
-
-    /** Lists what a leave takes off the Swarm's networks for good. */
-    ApiReply<List<Attachment>> attachments();
+    /** Reads what a leave makes the engine forget. */
+    default ApiReply<NodeSetup> setup() {
+        return new ApiReply.Ok<>(NodeSetup.DEFAULTS);
+    }
 
     /** Connects a container to its network again. It gets a new address there. */
     @Changes
@@ -55,9 +56,6 @@ public interface SwarmAdministration {
     @Changes
     ApiReply<String> inherit(String from, String to);
 
-    /** Every service and where it runs; only a manager with a leader answers. */
-    ApiReply<Placements> placements();
-
     /** Removes a node's entry. The engine refuses for a node that is not down, and for a manager. */
     @Changes
     ApiReply<String> removeNode(String nodeId);
@@ -75,7 +73,8 @@ public interface SwarmAdministration {
             List<Endpoint> managers,
             InetAddress advertise,
             int port,
-            @Nullable String availability) {
+            @Nullable String availability,
+            NodeAddresses addresses) {
 
         public JoinRequest {
             managers = List.copyOf(managers);
@@ -83,15 +82,7 @@ public interface SwarmAdministration {
                 throw new IllegalArgumentException("no manager to join");
             }
         }
-
-        /** {@return a copy with that availability} */
-        public JoinRequest with(@Nullable String other) {
-            return new JoinRequest(token, managers, advertise, port, other);
-        }
     }
-
-    /** A running container outside of services on an attachable network of the Swarm, both by name, and its other names there. */
-    record Attachment(String container, String network, List<String> aliases) {}
 
     /** The join tokens of a Swarm, one for each role. */
     record JoinTokens(Secret worker, Secret manager) {}

@@ -10,11 +10,12 @@ import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Swarm;
 import com.github.dockerjava.api.model.SwarmJoinTokens;
 import dev.holdfast.swarm.api.SwarmAdministration;
-import dev.holdfast.swarm.api.SwarmAdministration.Attachment;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.NodeAddresses;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.docker.EngineJson.Verbatim;
@@ -31,29 +32,20 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    /** Saved because a leave deletes the engine's copy, and the agent may restart before the join. */
-    private static final String ADDRESSES_FILE = "node-addresses.json";
-
     private final DockerApi api;
     private final DockerSwarmGateway engine;
-    private final StateFolder folder;
 
-    public DockerSwarmAdministration(EngineClient client, DockerSwarmGateway engine, StateFolder folder) {
+    public DockerSwarmAdministration(EngineClient client, DockerSwarmGateway engine) {
         this.api = new DockerApi(client, TIMEOUT);
         this.engine = engine;
-        this.folder = folder;
     }
 
     @Override
-    public boolean hasLiveRestore() {
-        return engine.hasLiveRestore();
-    }
-
-    @Override
-    public ApiReply<List<Attachment>> attachments() {
+    public ApiReply<NodeSetup> setup() {
         return StandaloneContainers.inspect(api, DockerSwarmAdministration::attachments)
-                .then(all ->
-                        new ApiReply.Ok<>(all.stream().flatMap(List::stream).toList()));
+                .map(all -> new NodeSetup(
+                        engine.nodeAddresses().orElse(NodeAddresses.DEFAULTS),
+                        all.stream().flatMap(List::stream).toList()));
     }
 
     private static List<Attachment> attachments(InspectContainerResponse container) {
@@ -76,15 +68,12 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> leave() {
-        engine.nodeAddresses().ifPresent(addresses -> folder.trySave(ADDRESSES_FILE, addresses));
         return api.command("POST", "/swarm/leave?force=true", null);
     }
 
     @Override
     public ApiReply<String> join(JoinRequest request) {
-        ObjectNode body = Objects.requireNonNullElse(
-                        folder.loadOrNull(ADDRESSES_FILE, NodeAddresses.class), NodeAddresses.DEFAULTS)
-                .request(request.advertise(), request.port());
+        ObjectNode body = new DockerNodeAddresses(request.addresses()).request(request.advertise(), request.port());
         body.put("JoinToken", request.token().reveal());
         if (request.availability() != null) {
             body.put("Availability", request.availability());
@@ -166,11 +155,6 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                     own.set("Labels", spec.path("Labels").isObject() ? spec.path("Labels") : own.objectNode());
                     own.put("Availability", text(spec, "Availability"));
                 }));
-    }
-
-    @Override
-    public ApiReply<Placements> placements() {
-        return DockerPlacements.read(api);
     }
 
     @Override

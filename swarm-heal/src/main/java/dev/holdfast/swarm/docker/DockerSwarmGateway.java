@@ -19,6 +19,7 @@ import dev.holdfast.swarm.core.cluster.EngineReplies;
 import dev.holdfast.swarm.core.cluster.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.io.File;
 import java.io.IOException;
@@ -154,7 +155,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
         ObjectNode body = forceBody(request);
         // A node that can't listen stops before it changes anything, so its state stays on disk.
         // Only the port differs, because the engine saves this address, and a later call repeats it.
-        InetAddress host = forcedWith.listenAddress(request.advertiseAddress());
+        InetAddress host = new DockerNodeAddresses(forcedWith).listenAddress(request.advertiseAddress());
         try (ServerSocket occupiedPort = new ServerSocket(0, 1, host)) {
             Endpoint listen = new Endpoint(host.getHostAddress(), occupiedPort.getLocalPort());
             ApiReply<String> firstReply = init(body.deepCopy().put("ListenAddr", listen.toString()));
@@ -180,13 +181,14 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     Optional<NodeAddresses> nodeAddresses() {
-        return localEngine ? NodeAddresses.read(dataFolder) : Optional.empty();
+        return localEngine ? DockerNodeAddresses.read(dataFolder) : Optional.empty();
     }
 
     private ObjectNode forceBody(ForceRequest request) {
         forcedWith = nodeAddresses().orElse(forcedWith);
-        ObjectNode body =
-                forcedWith.request(request.advertiseAddress(), request.port()).put("ForceNewCluster", true);
+        ObjectNode body = new DockerNodeAddresses(forcedWith)
+                .request(request.advertiseAddress(), request.port())
+                .put("ForceNewCluster", true);
         ClusterFacts cluster = request.cluster();
         if (cluster != null && cluster.dataPathPort() > 0) {
             body.put("DataPathPort", cluster.dataPathPort());

@@ -1,7 +1,9 @@
 package dev.holdfast.swarm.loop;
 
+import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Call;
@@ -13,6 +15,7 @@ import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.sense.JoinAccess;
 import dev.holdfast.swarm.sense.Ports;
 import java.io.IOException;
 import java.time.Duration;
@@ -139,7 +142,11 @@ final class Executor {
             case Call.RemoveLink link -> ports.host().removeLink(link.index());
 
             // This node.
-            case Call.Leave _ -> ports.administration().leave();
+            case Call.Leave _, Call.AbortJoin _ -> ports.administration().leave();
+            case Call.Join join -> join(join);
+            case Call.Label label -> ports.administration().inherit(label.formerId(), label.subject());
+            case Call.Attach attach -> ports.administration().attach(attach.attachment());
+            case Call.EndRejoin _ -> new ApiReply.Ok<>("done");
 
             // Other nodes.
             case Call.Promote node -> ports.administration().setRole(node.subject(), "manager");
@@ -166,5 +173,21 @@ final class Executor {
     private ApiReply<String> forEach(List<Call.Tie> ties, Function<Call.Tie, ApiReply<String>> change) {
         return ports.threads().map(ties, change).stream()
                 .reduce(new ApiReply.Ok<>("done"), (first, next) -> first.then(_ -> next));
+    }
+
+    private ApiReply<String> join(Call.Join join) {
+        OwnNode former = join.former();
+        return switch (JoinAccess.find(ports, former, join.agents())) {
+            case JoinAccess.Closed(Plan plan) -> new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, plan.explanation());
+            case JoinAccess.Open open ->
+                ports.administration()
+                        .join(new SwarmAdministration.JoinRequest(
+                                open.token(),
+                                open.managers(),
+                                join.advertise(),
+                                former.port(),
+                                former.availability(),
+                                join.addresses()));
+        };
     }
 }

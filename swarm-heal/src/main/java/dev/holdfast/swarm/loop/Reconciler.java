@@ -163,6 +163,13 @@ public final class Reconciler {
             }
 
             // The managers.
+            case PeerRequest.Standing(String nodeId) ->
+                new RejoinAnswers(world(), ports.administration()).standing(nodeId);
+            case PeerRequest.Inventory _ -> new RejoinAnswers(world(), ports.administration()).inventory();
+            case PeerRequest.Tokens tokens -> {
+                tell(new Observation.Requested(from, request));
+                yield new RejoinAnswers(world(), ports.administration()).token(from, tokens);
+            }
 
             default -> new PeerReply.Refused("unknown-request", "not about healing");
         };

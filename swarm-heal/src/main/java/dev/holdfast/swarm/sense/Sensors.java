@@ -2,6 +2,7 @@ package dev.holdfast.swarm.sense;
 
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
@@ -24,7 +25,7 @@ import java.util.stream.Collectors;
 public final class Sensors {
 
     /** Longer than another agent's own probe takes. */
-    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
+    static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
 
     private final Ports ports;
     private final Journal journal;
@@ -59,6 +60,14 @@ public final class Sensors {
             // After a force.
 
             // The managers.
+            case Question.Inventory _ -> ports.administration().inventory();
+            case Question.Setup _ -> ports.administration().setup();
+            case Question.NewAddress(String old) ->
+                Optional.ofNullable(AdvertiseAddress.literal(old))
+                        .map(lost -> ports.addresses()
+                                .replacementFor(lost, world.settings().swarm().vips()))
+                        .map(source -> source.address());
+            case Question.WayBack way -> JoinAccess.obstacle(ports, way, world);
 
             // Data.
             case Question.LivingNodes _ -> livingNodes(world.memory().tasks());

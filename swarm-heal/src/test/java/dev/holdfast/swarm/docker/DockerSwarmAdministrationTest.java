@@ -6,23 +6,22 @@ import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
-import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -36,12 +35,12 @@ class DockerSwarmAdministrationTest {
     private DockerSwarmAdministration administration;
 
     @BeforeEach
-    void start(@TempDir Path state) throws IOException {
+    void start() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.start();
         URI uri = URI.create("tcp://127.0.0.1:" + server.getAddress().getPort());
-        administration = new DockerSwarmAdministration(
-                new EngineClient(uri), new DockerSwarmGateway(new EngineClient(uri)), StateFolder.in(state));
+        administration =
+                new DockerSwarmAdministration(new EngineClient(uri), new DockerSwarmGateway(new EngineClient(uri)));
     }
 
     @AfterEach
@@ -69,7 +68,8 @@ class DockerSwarmAdministrationTest {
                         List.of(new Endpoint("10.0.0.2", 2377)),
                         InetAddress.ofLiteral("10.0.0.1"),
                         2377,
-                        null)))
+                        null,
+                        NodeAddresses.DEFAULTS)))
                 .isEqualTo(new ApiReply.Refused<>(400, "invalid key (hidden)"));
     }
 
@@ -134,7 +134,8 @@ class DockerSwarmAdministrationTest {
                 List.of(new Endpoint("10.0.0.2", 2377), new Endpoint("fd00::3", 2377)),
                 InetAddress.ofLiteral("10.0.0.1"),
                 2377,
-                "drain"));
+                "drain",
+                NodeAddresses.DEFAULTS));
         assertThat(reply).isEqualTo(new ApiReply.Refused<>(503, "can't join with (hidden)"));
         assertThat(requests.getFirst())
                 .contains("\"ListenAddr\":\"0.0.0.0:2377\"")
@@ -154,7 +155,8 @@ class DockerSwarmAdministrationTest {
     })
     void onlyAddressesThatStillFitAreRepeated(
             String listen, String advertise, String dataPath, String newListen, String newDataPath) {
-        var body = new NodeAddresses(listen, advertise, dataPath).request(InetAddress.ofLiteral("10.0.0.1"), 2377);
+        var body = new DockerNodeAddresses(new NodeAddresses(listen, advertise, dataPath))
+                .request(InetAddress.ofLiteral("10.0.0.1"), 2377);
         assertThat(EngineJson.text(body, "ListenAddr")).isEqualTo(newListen);
         assertThat(EngineJson.text(body, "DataPathAddr")).isEqualTo(newDataPath);
     }
@@ -166,9 +168,9 @@ class DockerSwarmAdministrationTest {
         InetAddress here = InetAddress.ofLiteral("10.0.0.1");
         administration.leave();
         administration.removeNode("n1");
-        administration.attach(new SwarmAdministration.Attachment("proxy", "web", List.of()));
-        administration.join(
-                new JoinRequest(new Secret("T"), List.of(new Endpoint("10.0.0.2", 2377)), here, 2377, null));
+        administration.attach(new Attachment("proxy", "web", List.of()));
+        administration.join(new JoinRequest(
+                new Secret("T"), List.of(new Endpoint("10.0.0.2", 2377)), here, 2377, null, NodeAddresses.DEFAULTS));
         assertThat(requests)
                 .extracting(request -> request.split("[ ?]", 3)[1])
                 .containsExactly("/swarm/leave", "/nodes/n1", "/networks/web/connect", "/swarm/join");

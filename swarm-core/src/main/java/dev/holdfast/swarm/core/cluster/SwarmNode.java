@@ -98,4 +98,31 @@ public record SwarmNode(
         Endpoint raft = manager == null ? null : manager.endpoint();
         return raft == null ? address : raft.host();
     }
+
+    /** {@return its host name, or else its id} */
+    public String name() {
+        return hostname.isEmpty() ? id : hostname;
+    }
+
+    /** {@return whether it is a manager that raft reaches, or any other node that is ready} Otherwise it is gone. */
+    public boolean isHealthy() {
+        return manager != null ? manager.isReached() : isReady();
+    }
+
+    public Membership membership() {
+        if (isManagerByRole()) {
+            return manager != null ? Membership.MANAGER : Membership.MANAGER_OUTSIDE;
+        }
+        return manager != null ? Membership.LEAVING : Membership.WORKER;
+    }
+
+    /** Its role, and whether raft has it. */
+    public enum Membership {
+        MANAGER,
+        /** A manager by role, and no member: it is joining, or stuck outside raft. */
+        MANAGER_OUTSIDE,
+        /** A worker by role, and still a member. */
+        LEAVING,
+        WORKER
+    }
 }

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Duration;
 
 /**
- * The configuration of the keepers.
+ * {@code swarm.managers}, and {@code swarm.heal.rejoin}.
  *
  * @param target the wanted number of managers, odd, 1 to 7
  * @param mode whether that number is kept
@@ -18,7 +18,12 @@ public record ManagersConfig(int target, MaintenanceMode mode, Duration deadAfte
 
     /** {@return the defaults of the configuration file} */
     public static ManagersConfig defaults() {
-        return new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO);
+        return new ManagersConfig(3, MaintenanceMode.REPAIR, Duration.ofMinutes(5), RejoinMode.AUTO);
+    }
+
+    /** {@return whether {@code target} counts} */
+    public boolean keepsCount() {
+        return mode == MaintenanceMode.ON || mode == MaintenanceMode.OBSERVE;
     }
 
     /** {@code swarm.heal.rejoin}. */
@@ -33,8 +38,10 @@ public record ManagersConfig(int target, MaintenanceMode mode, Duration deadAfte
 
     /** {@code swarm.managers.mode}. */
     public enum MaintenanceMode implements LabelledEnum {
-        /** Never promotes and never demotes. The default. */
+        /** Never promotes and never demotes. */
         OFF,
+        /** Demotes only the former entry of a host that joins again. The default. */
+        REPAIR,
         /** Reports what {@link #ON} would do. */
         OBSERVE,
         /** Keeps the number of managers. */

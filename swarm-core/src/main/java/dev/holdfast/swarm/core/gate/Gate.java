@@ -22,9 +22,11 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,10 @@ public record Gate(List<Check> checks) {
 
     /** How old a fact may be at the call: longer than a probe takes, shorter than an election. */
     public static final Duration LAST_LOOK = Duration.ofSeconds(6);
+
+    /** What must pass before others are asked for their consent. The rest are short delays. */
+    private static final Gate BEFORE_ASKING =
+            new Gate(List.copyOf(EnumSet.complementOf(EnumSet.of(Check.FRESH, Check.TURN, Check.CONSENT))));
 
     /** The checks, in their order. */
     public enum Check {
@@ -58,8 +64,10 @@ public record Gate(List<Check> checks) {
         DATA,
         /** No other host acts on the cluster. */
         TURN,
-        /** The agent does more than observe. Last, so that it tells what it would really do. */
-        OBSERVE
+        /** The agent does more than observe. Late, so that it tells what it would really do. */
+        OBSERVE,
+        /** The hosts whose help it takes have no objection. */
+        CONSENT
     }
 
     /** {@return what a rule wants, if that may be done now; otherwise why not} */
@@ -84,6 +92,7 @@ public record Gate(List<Check> checks) {
                 case DATA -> DataCheck.of(wish, world);
                 case TURN -> ordered ? null : turn(wish, world);
                 case OBSERVE -> !ordered && onlyObserves(wish.action(), world) ? new Plan.Would(wish) : null;
+                case CONSENT -> consent(wish, rule, world);
             };
             if (objection instanceof Plan.Act pin) {
                 next = Objects.requireNonNullElse(world.history().overLimit(pin.call(), world.now()), pin);
@@ -104,6 +113,10 @@ public record Gate(List<Check> checks) {
             world.agents(Hosts.PRESENT)
                     .forEach(other -> needs.add(new Need(new Question.Report(other.agent()), LAST_LOOK)));
         }
+        rule.consent(wish, world)
+                .filter(_ -> world.engine().isFresh(world.now())
+                        && BEFORE_ASKING.admit(wish, rule, world).equals(wish))
+                .ifPresent(question -> needs.add(new Need(question, LAST_LOOK)));
         if (wish.action().scope() != Action.Scope.KERNEL) {
             needs.add(new Need(new Question.Poll(), LAST_LOOK));
         }
@@ -152,7 +165,8 @@ public record Gate(List<Check> checks) {
             return new Plan.Refuse(
                     Reason.MANAGERS_OFF, "by hand: docker node " + wish.action().label() + " " + wish.subject());
         }
-        return wish.action() == Action.LEAVE && config.rejoin() == ManagersConfig.RejoinMode.OFF
+        return Set.of(Action.LEAVE, Action.JOIN, Action.ABORT_JOIN).contains(wish.action())
+                        && config.rejoin() == ManagersConfig.RejoinMode.OFF
                 ? new Plan.Refuse(Reason.REJOIN_OFF, wish.explanation())
                 : null;
     }
@@ -238,5 +252,12 @@ public record Gate(List<Check> checks) {
                 Reason.OTHER_HOST_ACTS,
                 first.agent() + ": " + Objects.requireNonNull(first.intent()).label(),
                 until);
+    }
+
+    private static @Nullable Plan consent(Plan.Act wish, Rule rule, World world) {
+        return rule.consent(wish, world)
+                .flatMap(question -> world.answer(question)
+                        .orElseGet(() -> Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()))))
+                .orElse(null);
     }
 }

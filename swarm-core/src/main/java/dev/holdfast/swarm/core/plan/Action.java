@@ -33,6 +33,11 @@ public enum Action implements LabelledEnum {
 
     // This node.
     LEAVE(Call.Leave.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.STOPS_TASKS, Risk.COSTS_A_VOTE),
+    JOIN(Call.Join.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
+    ABORT_JOIN(Call.AbortJoin.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
+    LABEL(Call.Label.class, Scope.ENGINE, new Limit(6, Duration.ofSeconds(2)), Step.FINISHES),
+    ATTACH(Call.Attach.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
+    END_REJOIN(Call.EndRejoin.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
 
     // Other nodes.
     PROMOTE(Call.Promote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),

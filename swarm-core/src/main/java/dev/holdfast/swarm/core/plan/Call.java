@@ -1,8 +1,13 @@
 package dev.holdfast.swarm.core.plan;
 
+import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NodeAddresses;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.OwnNode;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
 
@@ -46,8 +51,32 @@ public sealed interface Call {
 
     // ---- this node
 
-    /** Leaves the Swarm. */
-    record Leave() implements Call {}
+    /**
+     * Leaves the Swarm, in order to join it again.
+     *
+     * @param epoch of the copy that it leaves for
+     */
+    record Leave(OwnNode former, NodeSetup setup, long epoch) implements Call {}
+
+    /** Joins again, with the token of the first of these agents that gives one. */
+    record Join(OwnNode former, NodeAddresses addresses, InetAddress advertise, List<String> agents) implements Call {}
+
+    /** Leaves a Swarm that the engine has failed to join. */
+    record AbortJoin() implements Call {}
+
+    /** Gives this node the labels and the availability of its former entry. */
+    record Label(String subject, String formerId) implements Call {}
+
+    /** Connects a container to its network again. */
+    record Attach(Attachment attachment) implements Call {
+        @Override
+        public String subject() {
+            return attachment.network() + " " + attachment.container();
+        }
+    }
+
+    /** Changes nothing. After this line in the journal, a node that somebody takes out of the Swarm stays out. */
+    record EndRejoin() implements Call {}
 
     // ---- other nodes, by id
 

@@ -167,7 +167,6 @@ public enum Reason implements LabelledEnum {
     WOULD_BE_LOST(
             "this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
     INVENTORY_UNKNOWN("it is not known what would be lost"),
-    TOO_MANY_REPAIRS("this node was repaired three times within an hour; check it"),
     NO_TOKEN("the other agent gives no token"),
     /** The token, or the managers that it leads to, are of another CA. */
     ANOTHER_SWARM(

@@ -2,9 +2,11 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.world.Need;
+import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * One thing that the agent may want to do. Pure and without state. It leaves the policy, limits, the age of its facts and the turn of other
@@ -23,5 +25,10 @@ public interface Rule {
     /** {@return for how long it must have wanted that without a break} Many faults end by themselves. */
     default Duration grace(Plan.Act wish, World world) {
         return Duration.ZERO;
+    }
+
+    /** {@return the question for other hosts' objection} They may act on it, so it is asked only while the gate has none of its own. */
+    default Optional<Question<Optional<Plan>>> consent(Plan.Act wish, World world) {
+        return Optional.empty();
     }
 }

@@ -3,9 +3,11 @@ package dev.holdfast.swarm.core.rules;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.world.Need;
+import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** All rules. If the gate admits the wishes of several, the first one is carried out. */
 public enum Rules implements LabelledEnum, Rule {
@@ -14,12 +16,15 @@ public enum Rules implements LabelledEnum, Rule {
     // The quorum.
     FORCE(_ -> Plan.allWell()),
 
-// What a force leaves behind.
+    // What a force leaves behind.
 
-// The kernel.
+    // The kernel.
 
-// The managers.
-;
+    // The managers.
+    REJOIN(new Rejoin()),
+    MANAGERS(new ManagerCount()),
+    OLD_ENTRIES(new OldEntries()),
+    ;
 
     @SuppressWarnings("ImmutableEnumChecker")
     private final Rule rule;
@@ -41,5 +46,10 @@ public enum Rules implements LabelledEnum, Rule {
     @Override
     public Duration grace(Plan.Act wish, World world) {
         return rule.grace(wish, world);
+    }
+
+    @Override
+    public Optional<Question<Optional<Plan>>> consent(Plan.Act wish, World world) {
+        return rule.consent(wish, world);
     }
 }

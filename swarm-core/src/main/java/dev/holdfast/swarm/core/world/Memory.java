@@ -10,10 +10,11 @@ import dev.holdfast.swarm.core.time.Timed;
  *
  * @param dataFolder where the engine keeps its data
  */
-public record Memory(boolean everInSwarm, String dataFolder, KnownManagers known, Copy copy, TaskMap tasks) {
+public record Memory(
+        boolean everInSwarm, String dataFolder, KnownManagers known, Copy copy, TaskMap tasks, Roles roles) {
 
     public static final Memory EMPTY =
-            new Memory(false, "/var/lib/docker", KnownManagers.NONE, Copy.NONE, TaskMap.NONE);
+            new Memory(false, "/var/lib/docker", KnownManagers.NONE, Copy.NONE, TaskMap.NONE, Roles.NONE);
 
     /** @param world has the answer already */
     Memory after(Observation seen, World world) {
@@ -28,6 +29,7 @@ public record Memory(boolean everInSwarm, String dataFolder, KnownManagers known
                 poll.value().dataFolder().isEmpty() ? dataFolder : poll.value().dataFolder(),
                 polled ? known.after(snapshot) : known,
                 polled ? copy.after(snapshot) : copy,
-                tasks.after(answer.question(), world));
+                tasks.after(answer.question(), world),
+                roles.after(answer, snapshot, world));
     }
 }

@@ -2,12 +2,17 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
+import dev.holdfast.swarm.core.plan.Plan;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
@@ -77,6 +82,23 @@ public sealed interface Question<T> {
     // ---- after a force
 
     // ---- the managers
+
+    /** What people have made in the Swarm. Needs a leader. */
+    record Inventory() implements Question<ApiReply<SwarmObjects>> {}
+
+    /** What a leave would make the engine forget. */
+    record Setup() implements Question<ApiReply<NodeSetup>> {}
+
+    /** The address that this host has in the place of that one; empty unless it is lost. */
+    record NewAddress(String old) implements Question<Optional<InetAddress>> {}
+
+    /**
+     * What would keep this host from joining; empty if nothing would. It asks these agents for a token, so they may demote its node.
+     *
+     * @param reachFirst unless empty, nobody is asked before one of these answers
+     */
+    record WayBack(OwnNode former, List<String> agents, List<Endpoint> reachFirst)
+            implements Question<Optional<Plan>> {}
 
     // ---- data
 

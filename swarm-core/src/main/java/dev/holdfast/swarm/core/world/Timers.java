@@ -10,10 +10,11 @@ import java.util.List;
  *
  * @param wishes what the rules want, and since when without a break
  */
-public record Timers(Moment started, List<Timed<Plan.Act>> wishes, Following following, SignsOfLife signs) {
+public record Timers(
+        Moment started, List<Timed<Plan.Act>> wishes, Following following, SignsOfLife signs, NodeTimers nodes) {
 
     static Timers start(Moment now) {
-        return new Timers(now, List.of(), Following.NONE, SignsOfLife.NONE);
+        return new Timers(now, List.of(), Following.NONE, SignsOfLife.NONE, NodeTimers.start(now));
     }
 
     /** {@return since when a rule has wanted this; {@code now} if it is new} */
@@ -31,7 +32,8 @@ public record Timers(Moment started, List<Timed<Plan.Act>> wishes, Following fol
                 started,
                 seen instanceof Observation.Planned planned ? wished(planned, world.now()) : wishes,
                 following.after(seen),
-                signs.after(seen, world));
+                signs.after(seen, world),
+                nodes.after(seen));
     }
 
     private List<Timed<Plan.Act>> wished(Observation.Planned planned, Moment now) {

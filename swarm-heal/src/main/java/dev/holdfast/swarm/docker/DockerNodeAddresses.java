@@ -5,6 +5,7 @@ import static dev.holdfast.swarm.docker.EngineJson.text;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.host.LocalAddresses;
 import java.io.IOException;
 import java.net.Inet6Address;
@@ -14,15 +15,9 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The addresses that a node was set up with; empty for Docker's default. A force or a join resets those that it does not
- * repeat, and the engine's API does not report them.
- */
-record NodeAddresses(String listen, String advertise, String dataPath) {
-
-    static final NodeAddresses DEFAULTS = new NodeAddresses("", "", "");
-
-    private static final Logger LOG = LoggerFactory.getLogger(NodeAddresses.class);
+/** Reads the {@link NodeAddresses}, and repeats them in a request. */
+record DockerNodeAddresses(NodeAddresses before) {
+    private static final Logger LOG = LoggerFactory.getLogger(DockerNodeAddresses.class);
 
     /** {@return the addresses in the engine's own file; empty if that can't be read} */
     static Optional<NodeAddresses> read(String dataFolder) {
@@ -46,22 +41,22 @@ record NodeAddresses(String listen, String advertise, String dataPath) {
                 .put("ListenAddr", new Endpoint(listenAddress(advertised).getHostAddress(), port).toString())
                 .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
         // The data path address may be missing only briefly: its link goes to a lost host, or its VPN is not up.
-        return address(dataPath)
+        return address(before.dataPath())
                         .filter(old -> isAdvertiseUnchanged(advertised) || isLocal(old))
                         .isPresent()
-                ? body.put("DataPathAddr", dataPath)
+                ? body.put("DataPathAddr", before.dataPath())
                 : body;
     }
 
     /** Never widens a listen address to the wildcard. If the node has moved, it uses the advertised address. */
     InetAddress listenAddress(InetAddress advertised) {
-        return address(listen)
+        return address(before.listen())
                 .map(old -> isAdvertiseUnchanged(advertised) && isLocal(old) ? old : advertised)
                 .orElse(InetAddress.ofLiteral(advertised instanceof Inet6Address ? "::" : "0.0.0.0"));
     }
 
     private boolean isAdvertiseUnchanged(InetAddress advertised) {
-        return address(advertise).filter(advertised::equals).isPresent();
+        return address(before.advertise()).filter(advertised::equals).isPresent();
     }
 
     private static Optional<InetAddress> address(String text) {

@@ -1,0 +1,70 @@
+package dev.holdfast.swarm.core.gate;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.OldEntries;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.Readmission;
+import dev.holdfast.swarm.core.world.World;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/** Whether another agent gets a join token. It decides without the token, which is never part of the world. */
+public sealed interface TokenGrant {
+    /**
+     * It gets one.
+     *
+     * @param asManager false if its node was demoted while it was away
+     * @param managers where to join, the leader first
+     */
+    record Granted(boolean asManager, List<Endpoint> managers) implements TokenGrant {}
+
+    /** It gets none. {@link Reason#CHANGE_UNDER_WAY} means: not yet. */
+    record Refused(Reason reason, String detail) implements TokenGrant {}
+
+    /** {@return whether this agent can tell others what a leader says} */
+    static boolean speaksForLeader(World world) {
+        return world.engine().isFresh(world.now())
+                && world.engine().withLeader().map(SwarmSnapshot::cluster).isPresent();
+    }
+
+    static TokenGrant of(World world, String agent, PeerRequest.Tokens request) {
+        if (!speaksForLeader(world)) {
+            return new Refused(Reason.NO_LEADER, "");
+        }
+        String nodeId = request.formerNodeId();
+        Optional<String> notEntitled = Readmission.whyNotEntitled(world, agent, request);
+        if (notEntitled.isPresent() || !Readmission.mayReturn(world, nodeId)) {
+            return new Refused(Reason.NO_TOKEN, notEntitled.orElse("that node has not dropped out"));
+        }
+        Plan harm = OldEntries.harmOfLeaving(world, nodeId);
+        if (harm != null) {
+            return new Refused(harm instanceof Plan.Wait ? Reason.CHANGE_UNDER_WAY : harm.reason(), harm.detail());
+        }
+        if (Readmission.isInTheWay(world, nodeId)) {
+            Plan plan = Gate.ALL.decide(Rules.OLD_ENTRIES, world);
+            boolean demoted = Readmission.standing(world, nodeId).kind() == PeerReply.NodeStatus.Kind.LIMBO;
+            return demoted || plan instanceof Plan.Act || plan instanceof Plan.Wait
+                    ? new Refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first")
+                    : new Refused(
+                            Reason.WOULD_LOSE_QUORUM,
+                            Quorum.reached(world.managers()).text() + "; docker node demote " + nodeId + " first");
+        }
+        return new Granted(
+                !Readmission.standing(world, nodeId).demoted(),
+                world.managers().stream()
+                        .filter(Manager::isReached)
+                        .sorted(Comparator.comparing(manager -> !manager.leader()))
+                        .map(Manager::endpoint)
+                        .filter(Objects::nonNull)
+                        .toList());
+    }
+}
