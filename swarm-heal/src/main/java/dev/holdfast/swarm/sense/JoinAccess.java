@@ -59,7 +59,8 @@ public sealed interface JoinAccess {
     }
 
     private static JoinAccess ask(Ports ports, OwnNode former, String agent) {
-        if (former.cluster() == null || !(former.cluster().trustRoot() instanceof String trustRoot)) {
+        String trustRoot = former.cluster() == null ? null : former.cluster().trustRoot();
+        if (trustRoot == null) {
             return closed(Reason.AUTHORITY_UNKNOWN, "");
         }
         PeerReply reply =

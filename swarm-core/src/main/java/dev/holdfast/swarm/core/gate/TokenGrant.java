@@ -47,7 +47,9 @@ public sealed interface TokenGrant {
         }
         Plan harm = OldEntries.harmOfLeaving(world, nodeId);
         if (harm != null) {
-            return new Refused(harm instanceof Plan.Wait ? Reason.CHANGE_UNDER_WAY : harm.reason(), harm.detail());
+            return new Refused(
+                    harm instanceof Plan.Refuse ? harm.reason() : Reason.CHANGE_UNDER_WAY,
+                    harm instanceof Plan.Act ? harm.explanation() : harm.detail());
         }
         if (Readmission.isInTheWay(world, nodeId)) {
             Plan plan = Gate.ALL.decide(Rules.OLD_ENTRIES, world);

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -59,7 +60,7 @@ public final class OldEntries implements Rule {
         return first;
     }
 
-    /** {@return why a node that asks for a token must not leave yet; null if it may} */
+    /** {@return why a node that asks for a token must not leave yet, or the pins that must come first; null if it may} */
     public static @Nullable Plan harmOfLeaving(World world, String nodeId) {
         // A node that is down, or has left already, gains nothing by staying out.
         if (world.engine()
@@ -80,7 +81,7 @@ public final class OldEntries implements Rule {
                 .map(SwarmService::name)
                 .toList();
         return pinned.isEmpty()
-                ? null
+                ? DataCheck.beforeLeave(world, nodeId)
                 : new Plan.Refuse(
                         Reason.NO_TOKEN,
                         Excerpt.join(", ", pinned)

@@ -69,7 +69,7 @@ final class Rejoin implements Rule {
                 needs.add(new Need(inventoryOf(outside), SELDOM));
             }
         }
-        return needs;
+        return List.copyOf(needs);
     }
 
     private static List<Need> addressNeeds(OwnNode own) {
