@@ -24,7 +24,7 @@ record ShopOutage(ShopEvent event) implements Figure {
     private static final int ROUND_THAT_LOSES_THE_MASTER = 1;
 
     private static final List<Keeper> RIVALS = List.of(Keeper.KEEPALIVED, Keeper.SCRIPT);
-    private static final Reading SILENT = Reading.none("a store did not answer in the end");
+    private static final String SILENT = "a store did not answer in the end";
 
     private record Line(String key, String label, String unit, Goal goal, Function<ShopResult, Reading> reading) {
         Metric against(Keeper rival) {
@@ -49,11 +49,13 @@ record ShopOutage(ShopEvent event) implements Figure {
             without(Store.POSTGRES));
 
     private static Reading lost(ShopResult result) {
-        return result.stores().size() < Store.values().length
-                ? SILENT
-                : Reading.of(result.sum(fate -> fate.writes().lost()))
-                        .noting("of %d acknowledged"
-                                .formatted(result.sum(fate -> fate.writes().acknowledged())));
+        int lost = result.sum(fate -> fate.writes().lost());
+        if (result.stores().size() < Store.values().length) {
+            return lost == 0 ? Reading.none(SILENT) : Reading.of(lost).noting("at least: " + SILENT);
+        }
+        return Reading.of(lost)
+                .noting("of %d acknowledged"
+                        .formatted(result.sum(fate -> fate.writes().acknowledged())));
     }
 
     private static Line without(Store store) {
@@ -62,9 +64,7 @@ record ShopOutage(ShopEvent event) implements Figure {
                 "without " + store.service(),
                 "s",
                 new Goal.Information(),
-                result -> Optional.ofNullable(result.stores().get(store))
-                        .map(fate -> seconds(fate.without()))
-                        .orElse(SILENT));
+                result -> seconds(result.without(store)));
     }
 
     private static Reading seconds(Duration time) {

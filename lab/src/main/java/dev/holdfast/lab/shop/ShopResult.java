@@ -3,6 +3,7 @@ package dev.holdfast.lab.shop;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.ToIntFunction;
 
@@ -11,6 +12,7 @@ import java.util.function.ToIntFunction;
  *
  * @param healed from the event until the catalog was served again, while the hosts were still away
  * @param withoutCatalog all gaps together
+ * @param without how long each store took no orders
  * @param stores lacks a store that did not answer in the end
  * @param failures empty if the keeper did all that Holdfast promises
  */
@@ -19,6 +21,7 @@ public record ShopResult(
         long forces,
         Optional<Duration> healed,
         Duration withoutCatalog,
+        Map<Store, Duration> without,
         Map<Store, Fate> stores,
         List<String> failures) {
 
@@ -29,16 +32,17 @@ public record ShopResult(
         KEEPER
     }
 
-    /**
-     * What became of one store.
-     *
-     * @param without how long it took no orders
-     */
-    public record Fate(Orders.Count writes, Mover movedBy, Duration without) {
+    /** What became of one store. */
+    public record Fate(Orders.Count writes, Mover movedBy) {
         /** All lost writes but those that a move by Swarm itself explains. */
         int lostThroughKeeper() {
             return movedBy == Mover.SWARM ? 0 : writes.lost();
         }
+    }
+
+    /** How long that store took no orders. */
+    public Duration without(Store store) {
+        return Objects.requireNonNull(without.get(store));
     }
 
     /** A figure of all stores together. */
@@ -53,7 +57,7 @@ public record ShopResult(
         stores.forEach((store, fate) -> text.append("; %s %d s away, lost %d of %d%s"
                 .formatted(
                         store.service(),
-                        fate.without().toSeconds(),
+                        without(store).toSeconds(),
                         fate.writes().lost(),
                         fate.writes().acknowledged(),
                         fate.movedBy() == Mover.SWARM ? " (Swarm itself moved it)" : "")));

@@ -262,11 +262,19 @@ public final class ShopTrial {
                 setup.event() == ShopEvent.PARTITION ? Set.of(survivor.host().name()) : Set.of(),
                 mended);
         Duration withoutCatalog = catalog.without(begun, Instant.now()).inAll();
+        Map<Store, Duration> without = new EnumMap<>(Store.class);
+        orders.forEach((store, written) -> without.put(store, written.without(near, begun)));
         Map<Store, ShopResult.Fate> stores = new EnumMap<>(Store.class);
         orders.forEach((store, written) -> expect(() -> stores.put(store, judge(store, written, blame))));
         noteState();
         return new ShopResult(
-                survivor.version(), cluster.forceCalls(), healed, withoutCatalog, stores, List.copyOf(failures));
+                survivor.version(),
+                cluster.forceCalls(),
+                healed,
+                withoutCatalog,
+                without,
+                stores,
+                List.copyOf(failures));
     }
 
     private ShopResult.Fate judge(Store store, Orders written, Blame blame) {
@@ -285,7 +293,7 @@ public final class ShopTrial {
             failures.add("%s started without its data after a force, leave or restart: %s"
                     .formatted(store.service(), moves));
         }
-        ShopResult.Fate fate = new ShopResult.Fate(written.count(SOON), mover, written.without(near, begun));
+        ShopResult.Fate fate = new ShopResult.Fate(written.count(SOON), mover);
         if (fate.lostThroughKeeper() > 0) {
             failures.add("%s lost %d acknowledged writes".formatted(store.service(), fate.lostThroughKeeper()));
         }

@@ -2,7 +2,6 @@ package dev.holdfast.lab.shop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -32,7 +31,7 @@ class BlameTest {
     @ParameterizedTest
     @CsvSource({"SWARM, 0", "KEEPER, 3", "NOBODY, 3"})
     void onlyAMoveBySwarmExcusesALoss(ShopResult.Mover mover, int expected) {
-        assertThat(new ShopResult.Fate(new Orders.Count(10, 3), mover, Duration.ZERO).lostThroughKeeper())
+        assertThat(new ShopResult.Fate(new Orders.Count(10, 3), mover).lostThroughKeeper())
                 .isEqualTo(expected);
     }
 }
