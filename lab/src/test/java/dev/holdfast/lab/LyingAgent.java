@@ -111,7 +111,8 @@ final class LyingAgent {
                 false,
                 null,
                 null,
-                Serving.NONE);
+                Serving.NONE,
+                null);
     }
 
     private List<PeerRequest> requests() {

@@ -15,6 +15,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -459,6 +460,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             output.warnings(ConfigDraft.warnings(loaded).stream()
                     .filter(warning -> !known.contains(warning.text()))
                     .toList());
+            for (Finding finding : HostSurvey.dataAtRisk(URI.create(SwarmConfig.dockerHostOf(System.getenv())))) {
+                output.err()
+                        .print("warning: " + finding.text() + "\n"
+                                + String.join("\n", finding.remedy()).indent(4));
+            }
+            output.err().flush();
             if (print) {
                 output.out().print(draft.text());
             } else {

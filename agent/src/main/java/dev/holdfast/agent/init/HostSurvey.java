@@ -3,12 +3,22 @@ package dev.holdfast.agent.init;
 import dev.holdfast.agent.config.HoconLoader;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
+import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.EngineReplies;
+import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.DataFindings;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.host.DefaultGateway;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.sense.Sensors;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -81,13 +91,31 @@ public record HostSurvey(
      * @throws EngineException if the kernel does not list its interfaces
      */
     public static HostSurvey collect(URI docker) throws EngineException {
-        boolean reachable = !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
+
         List<SwarmNode> nodes = List.of();
-        if (reachable) {
+        if (exists(docker)) {
             DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(docker));
             nodes = swarmNodes(gateway.observe());
         }
         return of(nodes);
+    }
+
+    private static boolean exists(URI docker) {
+        return !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
+    }
+
+    /** {@return the services that Swarm could start without their data} Only a manager with a leader knows them. */
+    public static List<Finding> dataAtRisk(URI docker) {
+        if (!exists(docker)) {
+            return List.of();
+        }
+        EngineClient client = new EngineClient(docker);
+        Moment now = HealClock.system().moment();
+        SwarmSnapshot seen = SwarmClassifier.classify(new DockerSwarmGateway(client).observe(), now.nanos());
+        ServiceGateway services = new DockerServiceGateway(client);
+        return seen.state() == SwarmState.HAS_LEADER
+                ? DataFindings.of(seen, Sensors.workload(services), services.allContainers(), now)
+                : List.of();
     }
 
     /** Like {@link #collect}, without the Swarm's nodes. */

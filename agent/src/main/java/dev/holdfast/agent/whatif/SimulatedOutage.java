@@ -182,7 +182,8 @@ record SimulatedOutage(
                         mode(other) == HealMode.OBSERVE,
                         null,
                         null,
-                        Serving.NONE))
+                        Serving.NONE,
+                        null))
                 .toList();
         Set<String> nodes = reports.stream().map(AgentReport::nodeId).collect(Collectors.toSet());
         return new PeerEvidence(status.at("/peers/configured").asInt(), null, "", StateVersion.NONE, reports, nodes);

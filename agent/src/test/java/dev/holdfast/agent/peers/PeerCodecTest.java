@@ -45,13 +45,14 @@ class PeerCodecTest {
             false,
             null,
             null,
-            Serving.NONE);
+            Serving.NONE,
+            null);
 
     static Stream<PeerRequest> requests() {
         return Stream.of(
                 new PeerRequest.Report(REPORT),
                 new PeerRequest.Report(new AgentReport(
-                        "b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null, null, Serving.NONE)),
+                        "b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null, null, Serving.NONE, null)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
                 new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
                 new PeerRequest.Release("book", 6, 8),

@@ -92,7 +92,8 @@ class PeerMessengerTest {
                 false,
                 null,
                 null,
-                Serving.NONE);
+                Serving.NONE,
+                null);
     }
 
     private record Loopback(int port) implements PeerMessenger.ThisHost {

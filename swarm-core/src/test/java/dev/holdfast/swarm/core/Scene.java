@@ -108,7 +108,8 @@ public final class Scene {
                 false,
                 null,
                 intent,
-                Serving.NONE);
+                Serving.NONE,
+                null);
     }
 
     /** The engine has a leader, which lists these nodes. */

@@ -113,7 +113,7 @@ public final class Conditions {
         }
         String host = address.getHostAddress();
         return new Plan.Act(
-                new Call.Force(new ForceRequest(address, 0, null), List.of(), Set.of()),
+                new Call.Force(new ForceRequest(address, 0, null), List.of(), Set.of(), List.of()),
                 Reason.QUORUM_LOST,
                 host + evidence + dryRun);
     }

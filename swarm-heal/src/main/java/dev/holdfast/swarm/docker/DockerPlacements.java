@@ -56,9 +56,11 @@ public final class DockerPlacements {
                 orEmpty(service.placement().getConstraints()),
                 architectures.contains("") ? List.of() : architectures,
                 new Placements.Resources(orZero(reserved.getNanoCPUs()), orZero(reserved.getMemoryBytes())),
-                Optional.ofNullable(service.restart().getDelay())
-                        .map(TimeUnit.NANOSECONDS::toMillis)
-                        .orElse(SwarmService.Template.RESTART_DELAY_MILLIS),
+                service.startsFirst()
+                        ? 0
+                        : Optional.ofNullable(service.restart().getDelay())
+                                .map(TimeUnit.NANOSECONDS::toMillis)
+                                .orElse(SwarmService.Template.RESTART_DELAY_MILLIS),
                 Mounts.hasUnnamedVolume(service));
     }
 

@@ -347,7 +347,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                 labels,
                 ports,
                 service.getVersion() == null ? 0 : orZero(service.getVersion().getIndex()),
-                update.isPresent() && !name(update).endsWith("completed"),
+                update.isPresent() && !name(update).endsWith("completed") && !service.lastUpdateWasPin(),
                 Mounts.hasLocalData(service),
                 service.restart().getCondition() == ServiceRestartCondition.NONE,
                 DockerPlacements.template(service));

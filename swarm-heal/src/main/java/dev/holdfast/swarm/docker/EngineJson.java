@@ -37,6 +37,9 @@ import com.github.dockerjava.api.model.Task;
 import com.github.dockerjava.api.model.TaskSpec;
 import com.github.dockerjava.api.model.TaskState;
 import com.github.dockerjava.api.model.TaskStatus;
+import com.github.dockerjava.api.model.UpdateConfig;
+import com.github.dockerjava.api.model.UpdateOrder;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -70,7 +73,8 @@ final class EngineJson {
                             "Spec",
                             "NetworksAttachments")),
             entry(TaskStatus.class, Set.of("State", "Timestamp", "Err")),
-            entry(ServiceSpec.class, Set.of("Name", "Labels", "Mode", "TaskTemplate")),
+            entry(ServiceSpec.class, Set.of("Name", "Labels", "Mode", "TaskTemplate", "UpdateConfig")),
+            entry(UpdateConfig.class, Set.of("Order")),
             entry(TaskSpec.class, Set.of("ContainerSpec", "Resources", "RestartPolicy", "Placement", "ForceUpdate")),
             entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts", "StopGracePeriod")),
             entry(SwarmSpec.class, Set.of("Dispatcher")),
@@ -150,6 +154,24 @@ final class EngineJson {
 
     /** The engine leaves out the empty parts of a service. These methods return them empty. */
     static final class EngineService extends Service {
+        record Previous(@JsonProperty("Labels") @Nullable Map<String, String> labels) {}
+
+        @JsonProperty("PreviousSpec")
+        @Nullable
+        Previous previous;
+
+        /** Swarm takes a pin for an update that lasts while the service waits for its host. */
+        boolean lastUpdateWasPin() {
+            return previous != null
+                    && !orEmpty(previous.labels()).containsKey(SwarmService.PIN)
+                    && orEmpty(spec().getLabels()).containsKey(SwarmService.PIN);
+        }
+
+        boolean startsFirst() {
+            UpdateConfig update = spec().getUpdateConfig();
+            return update != null && update.getOrder() == UpdateOrder.START_FIRST;
+        }
+
         ServiceSpec spec() {
             return Objects.requireNonNullElseGet(getSpec(), ServiceSpec::new);
         }

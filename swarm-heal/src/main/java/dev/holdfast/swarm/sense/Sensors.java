@@ -103,7 +103,8 @@ public final class Sensors {
                 .collect(Collectors.toSet());
     }
 
-    private static ApiReply<Workload> workload(ServiceGateway engine) {
+    /** {@return the answer to {@link Question.Services}} */
+    public static ApiReply<Workload> workload(ServiceGateway engine) {
         return engine.services()
                 .then(services -> engine.tasks().map(tasks -> new Workload(services, tasks, engine.listsEndedTasks())));
     }

@@ -544,7 +544,8 @@ class OnceKeeperTest {
                             false,
                             null,
                             null,
-                            Serving.NONE),
+                            Serving.NONE,
+                            null),
                     at);
             return left.contains(name) ? host.leaves(at) : host;
         }

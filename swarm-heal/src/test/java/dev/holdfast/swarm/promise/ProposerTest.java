@@ -112,7 +112,8 @@ class ProposerTest {
                                     false,
                                     null,
                                     null,
-                                    Serving.NONE),
+                                    Serving.NONE,
+                                    null),
                             clock.nanos()
                                     - (n.startsWith("gone")
                                             ? Duration.ofMinutes(1).toNanos()

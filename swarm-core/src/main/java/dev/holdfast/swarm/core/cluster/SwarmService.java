@@ -70,6 +70,7 @@ public record SwarmService(
      * Where and when Swarm starts a new task.
      *
      * @param architectures for which its image exists; empty means all
+     * @param restartDelayMillis for how long an update can still stop a replacement. That is 0 with the order {@code start-first}
      * @param unnamedVolume whether it mounts a volume that no other task gets. Only containers show those of the image
      */
     public record Template(

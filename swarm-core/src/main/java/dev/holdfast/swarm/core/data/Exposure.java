@@ -31,7 +31,8 @@ public record Exposure(TaskMap.Service service, List<String> homes, Kind kind) {
         HOST_NOT_NAMED("runs on a host whose name is not unique, or unfit for a constraint"),
         UPDATING("is in an update, which a pin would resume"),
         MOVING("was just being moved, so it is not known where its newest data is"),
-        RESTARTS_TOO_FAST("has a restart delay under 3 s, so it could move before it is pinned");
+        RESTARTS_TOO_FAST(
+                "has a restart delay under 3 s or the update order start-first, so it could move before it is pinned");
 
         private final String text;
 

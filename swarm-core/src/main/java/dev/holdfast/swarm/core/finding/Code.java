@@ -63,8 +63,14 @@ public enum Code {
     SERVICES_NOT_WHOLE(Severity.ERROR),
     /** A new leader has not heard all nodes yet, so it does not know whether their tasks run. */
     SERVICES_UNKNOWN(Severity.WARNING),
-    /** A service has data on its host and is not tied to it, so a lost quorum may not be healed. */
+    /** A service has data on its host and is not tied to it. */
     DATA_NOT_PINNED(Severity.WARNING),
+    /** Holdfast keeps a service on the host with its data, until a repair is over. */
+    DATA_PINNED(Severity.WARNING),
+    /** A service does not run, because the host with its data is away. */
+    WAITS_FOR_HOST(Severity.ERROR),
+    /** A service was moved away from its data. */
+    DATA_LEFT_BEHIND(Severity.ERROR),
     /** A port in host mode does not answer on the host that holds the virtual addresses. */
     PORT_NOT_AT_VIP(Severity.WARNING),
     /** A host gives way, because its published ports answer only on others. */

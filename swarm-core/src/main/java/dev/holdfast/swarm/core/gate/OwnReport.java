@@ -24,7 +24,7 @@ public final class OwnReport {
     /** {@return the report of an agent that watches no Swarm} */
     public static AgentReport withoutSwarm(String agent, boolean master) {
         return new AgentReport(
-                agent, master, null, 0, "", "", "", "", StateVersion.NONE, false, null, null, Serving.NONE);
+                agent, master, null, 0, "", "", "", "", StateVersion.NONE, false, null, null, Serving.NONE, null);
     }
 
     public static AgentReport of(String agent, World world) {
@@ -47,7 +47,10 @@ public final class OwnReport {
                 Gate.onlyObserves(Action.FORCE, world),
                 fresh == null || fresh.state() == SwarmState.HAS_LEADER ? null : runningServices(world),
                 world.history().intent(world.now()),
-                world.following().report());
+                world.following().report(),
+                world.value(new Question.Containers())
+                        .map(TaskContainer::withUnnamedVolume)
+                        .orElse(null));
     }
 
     private static @Nullable Set<String> runningServices(World world) {

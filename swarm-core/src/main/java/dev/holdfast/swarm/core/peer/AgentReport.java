@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param observes whether it only says what it would do
  * @param runningServices the ids of the services that have a container on its host; null if not reported, e.g. by a manager with a leader
  * @param intent what it is doing to the cluster, or has just done; the others wait for it
+ * @param unnamedVolumes the ids of some services whose container there has a volume without a name; null if not known
  */
 public record AgentReport(
         String agent,
@@ -34,12 +35,19 @@ public record AgentReport(
         boolean observes,
         @Nullable Set<String> runningServices,
         @Nullable Action intent,
-        Serving serving) {
+        Serving serving,
+        @Nullable Set<String> unnamedVolumes) {
 
     /** A host with more services does not list them. */
     public static final int MAX_SERVICES = 200;
 
+    /** One is enough to stop a heal. */
+    private static final int MAX_UNNAMED = 20;
+
     public AgentReport {
+        unnamedVolumes = unnamedVolumes == null
+                ? null
+                : Set.copyOf(unnamedVolumes.stream().sorted().limit(MAX_UNNAMED).toList());
         runningServices = runningServices == null || runningServices.size() > MAX_SERVICES ? null : runningServices;
     }
 

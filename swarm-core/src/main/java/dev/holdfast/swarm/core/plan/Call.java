@@ -36,8 +36,9 @@ public sealed interface Call {
      *
      * @param managers those before, which the engine forgets
      * @param tasks the ids of the tasks that it stops here
+     * @param pins the pins that must follow it
      */
-    record Force(ForceRequest request, List<Manager> managers, Set<String> tasks) implements Call {}
+    record Force(ForceRequest request, List<Manager> managers, Set<String> tasks, List<Tie> pins) implements Call {}
 
     // ---- after a force
 

@@ -185,6 +185,7 @@ public enum Reason implements LabelledEnum {
     // Data.
 
     KEEP_WITH_DATA("Swarm could start these services without their data; a pin costs their docker service rollback"),
+    PIN_LEFT_OVER("these services run with their data again, and still have the pins of another host"),
     BACK_AT_HOME("these services run with their data again, and need their pins no more"),
 
     // Tasks that must not run twice.

@@ -12,6 +12,7 @@ import java.util.Optional;
 /** All rules. If the gate admits the wishes of several, the first one is carried out. */
 public enum Rules implements LabelledEnum, Rule {
     // Data comes first: after a force, Swarm moves tasks within seconds.
+    PIN(new Pin()),
 
     // The quorum.
     FORCE(_ -> Plan.allWell()),
@@ -24,7 +25,9 @@ public enum Rules implements LabelledEnum, Rule {
     REJOIN(new Rejoin()),
     MANAGERS(new ManagerCount()),
     OLD_ENTRIES(new OldEntries()),
-    ;
+
+    // Last, because any other action may need the pins.
+    UNPIN(new Unpin());
 
     @SuppressWarnings("ImmutableEnumChecker")
     private final Rule rule;

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -101,6 +102,13 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
         return node != null && node.active() && service.fits(id);
     }
 
+    /** {@return whether the service runs, on nodes that the leader hears, and no task is about to start} */
+    public boolean runs(Service service) {
+        return !service.nodes().isEmpty()
+                && service.starting().isEmpty()
+                && service.nodes().stream().map(nodes::get).allMatch(node -> node != null && node.lost() == null);
+    }
+
     TaskMap after(Question<?> answered, World world) {
         boolean polled = answered instanceof Question.Poll;
         if (!polled && !(answered instanceof Question.Services) && !(answered instanceof Question.Containers)) {
@@ -192,6 +200,11 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
     /** {@return the ids of the services with an unnamed volume, for each node of which that is known} */
     private Map<String, Set<String>> unnamedVolumes(World world) {
         Map<String, Set<String>> byNode = new HashMap<>();
+        for (AgentReport report : world.agents(Hosts.PRESENT)) {
+            if (report.unnamedVolumes() != null) {
+                byNode.put(report.nodeId(), report.unnamedVolumes());
+            }
+        }
         world.value(new Question.Containers())
                 .filter(here -> !here.isEmpty())
                 .ifPresent(here -> byNode.put(nodeId, TaskContainer.withUnnamedVolume(here)));

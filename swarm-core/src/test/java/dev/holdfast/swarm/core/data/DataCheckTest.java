@@ -1,0 +1,160 @@
+package dev.holdfast.swarm.core.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Question;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class DataCheckTest {
+    private static final Plan.Act RESTART = new Plan.Act(new Call.RestartEngine(), Reason.STALE_LOAD_BALANCER, "");
+    private final Shop shop = new Shop();
+
+    private String refusal() {
+        return Shop.text(DataCheck.ofForce(shop.scene.world()));
+    }
+
+    private Plan admit(Plan.Act wish) {
+        return new Gate(List.of(Gate.Check.DATA, Gate.Check.OBSERVE)).admit(wish, _ -> wish, shop.scene.world());
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+        # db ran on, replicas, constraint, restart delay, who answers, drained, pin, refusal
+        m3,    1,  node.id!=none, 5, '', 0, db on host3, ^$
+        m3,    1,  node.id!=none, 0, m2, 0, db on host3, ^$
+        m3,    1,  node.id==m3,   5, m2, 0, '',          ^$
+        m3,    1,  node.id!=m1,   5, '', 0, db on host3, ^$
+        m3,    1,  node.id!=m1,   5, m2, 0, db on host3, ^$
+        m3,    1,  node.id!=none, 5, m3, 0, db on host3, ^$
+        m3,    1,  node.id!=none, 5, '', 1, db on host3, ^$
+        m1,    1,  node.id!=none, 0, '', 0, db on host1, ^$
+        m1,    1,  node.id!=none, 5, m2, 0, db on host1, ^$
+        m1,    1,  node.id!=none, 2, m2, 0, db on host1, restart delay.*heal now.*--constraint-add node.hostname==host1 db
+        m1,    1,  node.id!=none, 0, m2, 2, db on host1, ^$
+        m1,    1,  node.id==m1,   0, m2, 0, '',          ^$
+        m3 m3, 2,  node.id!=none, 5, '', 0, db on host3, ^$
+        m1 m3, 2,  node.id!=none, 5, '', 0, '',          make db global
+        m1 m3, -1, node.id!=none, 5, m2, 0, '',          ^$
+        '',    0,  node.id!=none, 5, '', 0, '',          ^$
+        '',    1,  node.id!=none, 5, '', 0, '',          node.hostname==HOST
+        '',    1,  node.id==m1,   5, '', 0, '',          ^$
+        """)
+    void aForceIsRefusedWhereNoPinHelps(
+            String ranOn,
+            int replicas,
+            String constraint,
+            long delay,
+            String answering,
+            int drained,
+            String pin,
+            String refusal) {
+        shop.replicas = replicas;
+        shop.restartDelayMillis = delay * 1000;
+        shop.constraints.add(constraint);
+        if (drained > 0) {
+            shop.availability(drained, "drain");
+        }
+        shop.runsOn(ranOn).look().lose(answering);
+        assertThat(refusal()).containsPattern(refusal);
+        assertThat(Call.Tie.text(DataCheck.pinsForForce(shop.scene.world()))).isEqualTo(pin);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ready, ready, ^$", "shutdown, shutdown, ^$", "running, starting, just being moved"})
+    void homeIsWhereATaskLastRan(String desired, String state, String refusal) {
+        shop.look()
+                .down(3)
+                .runsOn("")
+                .task(1, "m3", "shutdown", "running")
+                .task(1, "m2", desired, state)
+                .look()
+                .lose("");
+        assertThat(refusal()).containsPattern(refusal);
+        assertThat(Call.Tie.text(DataCheck.pinsForForce(shop.scene.world()))).isEqualTo("db on host3");
+    }
+
+    @Test
+    void aServiceThatHasMovedUnseenIsNotPulledBack() {
+        shop.look().lose("m2").hears(2, "m2", Set.of("db"), null);
+        assertThat(refusal()).contains("just being moved");
+    }
+
+    @Test
+    void anUpdateIsNotResumed() {
+        shop.updating = true;
+        shop.look().lose("");
+        assertThat(refusal()).contains("in an update");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"HOST2", "a;reboot"})
+    void aPinNeedsAName(String name) {
+        shop.node(3, "m3", name, "worker", "active", "ready").look().lose("");
+        assertThat(refusal()).contains("not unique", "node.id==m3");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "m1, 1, '', VOLUME of db",
+        "m3, 1, '', VOLUME of db",
+        "m1, -1, '', VOLUME of db",
+        "m1, 1, movable, ^$",
+        "m1, -2, '', ^$"
+    })
+    void aForceWouldReplaceUnnamedVolumes(String node, int replicas, String label, String refusal) {
+        shop.data = false;
+        shop.unnamedVolume = true;
+        shop.replicas = replicas;
+        shop.labels.put("holdfast.data", label);
+        shop.runsOn(node)
+                .look()
+                .hears(3, "m3", null, Set.of("db"))
+                .look()
+                .scene
+                .silent("a3")
+                .pass(20);
+        shop.lose("");
+        assertThat(refusal()).containsPattern(refusal);
+    }
+
+    @Test
+    void aRestartBeginsWithThePinsOfThisHost() {
+        shop.look();
+        assertThat(admit(RESTART)).isEqualTo(RESTART);
+        shop.runsOn("m1").look();
+        assertThat(Shop.text(admit(RESTART))).isEqualTo("pin db on host1");
+        shop.pinnedTo("host1").look();
+        assertThat(admit(RESTART)).isEqualTo(RESTART);
+        shop.unnamedVolume = true;
+        shop.look();
+        assertThat(admit(RESTART).reason()).isEqualTo(Reason.DATA_AT_RISK);
+        shop.scene.fact(new Question.Services(), new ApiReply.NotAsked<>());
+        assertThat(admit(RESTART).reason()).isEqualTo(Reason.DATA_UNKNOWN);
+    }
+
+    @Test
+    void theOnlyManagerPinsTheServicesOfItsWorkersToo() {
+        shop.down(2).nodes.set(2, Scene.worker(3, true));
+        shop.look();
+        assertThat(Shop.text(admit(RESTART))).isEqualTo("pin db on host3");
+    }
+
+    @Test
+    void whoObservesPinsNothing() {
+        shop.runsOn("m1").look().scene.tell(new Observation.PolicySet(HealMode.OBSERVE));
+        assertThat(admit(RESTART)).isEqualTo(new Plan.Would(RESTART));
+    }
+}
