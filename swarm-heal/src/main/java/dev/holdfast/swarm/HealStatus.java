@@ -15,12 +15,12 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.loop.Reconciler;
-import dev.holdfast.swarm.services.ServiceHealth;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -134,8 +134,8 @@ public record HealStatus(
                 null,
                 w.memory().copy().version(),
                 null,
-                null,
-                Plan.allWell(),
+                ServiceHealth.of(w).orElse(null),
+                round.plan(Rules.RESTART_ENGINE),
                 Map.of(),
                 null,
                 List.of(),

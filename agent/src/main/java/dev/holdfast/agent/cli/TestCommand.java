@@ -3,7 +3,6 @@ package dev.holdfast.agent.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.swarm.core.cluster.CheckResult;
 import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
@@ -41,7 +40,7 @@ record TestCommand(Output output) implements Subcommand {
     private static String mark(JsonNode check) {
         if (!check.path("good").asBoolean()) {
             boolean open = !check.path("checked").asBoolean()
-                    && check.path("text").asText().contains(CheckResult.NOT_KNOWN_YET);
+                    && check.path("text").asText().contains("not known yet");
             return open ? "?     " : "FAULT ";
         }
         return check.path("checked").asBoolean(true) ? "ok    " : "?     ";

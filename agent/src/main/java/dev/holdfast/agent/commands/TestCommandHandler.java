@@ -5,29 +5,27 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.cluster.ServiceList;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.loop.Reconciler;
-import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
-import dev.holdfast.swarm.services.ServiceCheck;
-import dev.holdfast.swarm.services.ServiceListReader;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -42,9 +40,6 @@ public final class TestCommandHandler {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final String CHECKED_AT = "/status/swarm/services/checkedAt";
-
-    private static final Set<CheckResult.Kind> ONLY_IF_FAILED =
-            Set.of(CheckResult.Kind.CONTAINER, CheckResult.Kind.GOSSIP);
 
     private TestCommandHandler() {}
 
@@ -74,29 +69,14 @@ public final class TestCommandHandler {
         List<JsonNode> others = others(all);
         Map<String, JsonNode> previousCheckTimes = askToCheck(others, peers);
         boolean known = false;
-        if (snapshot.isPresent() && docker != null) {
-            try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-                DockerServiceGateway gateway = new DockerServiceGateway(docker);
-                long started = System.nanoTime();
-                List<CheckResult> own = runChecks(gateway, snapshot.get(), peers, healer, threads);
-                // Look-ups that time out make a round slow. A second one would outlast the command.
-                boolean quick = System.nanoTime() - started < RECHECK_TIMEOUT.toNanos() / 3;
-                if (quick && own != null && !own.stream().allMatch(CheckResult::good)) {
-                    // A task may have moved between two requests.
-                    own = runChecks(gateway, snapshot.get(), peers, healer, threads);
-                }
-                known = own != null;
-                if (own == null) {
-                    add(checks, false, "this host", whyUnknown(snapshot.get()));
-                } else {
-                    own.stream()
-                            .filter(check -> !check.good() || !ONLY_IF_FAILED.contains(check.kind()))
-                            .forEach(check -> add(checks, check.good(), "this host", check.text())
-                                    .put(
-                                            "checked",
-                                            check.kind() != CheckResult.Kind.NOT_CHECKED
-                                                    && !check.text().contains(CheckResult.NOT_KNOWN_YET)));
-                }
+        if (snapshot.isPresent() && healer != null) {
+            List<CheckResult> own = runChecks(healer, snapshot.get());
+            known = own != null;
+            if (own == null) {
+                add(checks, false, "this host", whyUnknown(snapshot.get()));
+            } else {
+                own.forEach(check -> add(checks, check.good(), "this host", check.text())
+                        .put("checked", check.state() == CheckResult.State.of(check.good())));
             }
         } else {
             add(
@@ -194,33 +174,18 @@ public final class TestCommandHandler {
         }
     }
 
-    private static @Nullable List<CheckResult> runChecks(
-            DockerServiceGateway gateway,
-            SwarmSnapshot snapshot,
-            Peers peers,
-            @Nullable Reconciler healer,
-            ExecutorService threads) {
-        ServiceList list = ServiceListReader.read(gateway, snapshot, null, Instant.now());
-        if (list == null) {
-            return null;
-        }
-        List<CheckResult> checks =
-                new ArrayList<>(ServiceCheck.run(gateway, snapshot, list, new TcpManagerProbe(), threads));
-        checks.addAll(ServiceCheck.insideContainers(gateway, snapshot, list));
-        List<SwarmTask> onOverlay = list.tasks().stream()
-                .filter(task -> task.isRunning() && !task.addresses().isEmpty())
-                .toList();
-        if (peers.isOff()
-                && !onOverlay.isEmpty()
-                && onOverlay.stream().noneMatch(task -> task.nodeId().equals(snapshot.nodeId()))) {
-            checks.add(
-                    CheckResult.notChecked(
-                            "names and tasks, because no task here is on an overlay network; run this on a manager that has one"));
-        }
-        if (healer != null) {
-            // TEMPORARY: without load balancers and stopped tasks.
-        }
-        return checks;
+    private static @Nullable List<CheckResult> runChecks(Reconciler healer, SwarmSnapshot seen) {
+        World world = healer.world();
+        world = with(world, Question.Clients.ROUTINE, healer.ask(new Question.Clients(true)));
+        world = with(world, new Question.Networks(), healer.ask(new Question.Networks()));
+        world = with(world, new Question.LivingNodes(), healer.ask(new Question.LivingNodes()));
+        return healer.ask(new Question.Services()) instanceof ApiReply.Ok<Workload>(Workload all)
+                ? ServiceHealth.checks(world, seen, all)
+                : null;
+    }
+
+    private static <T> World with(World world, Question<T> question, T answer) {
+        return world.after(new Observation.Answered<>(question, answer, world.now(), world.now()));
     }
 
     private static String whyUnknown(SwarmSnapshot snapshot) {
@@ -254,11 +219,8 @@ public final class TestCommandHandler {
                                     + services.path("text").asText())
                     .put(
                             "checked",
-                            services.path("faults").isEmpty()
-                                    ? services.path("notChecked").isEmpty()
-                                    : !CheckResult.areNotKnownYet(services.path("faults")
-                                            .valueStream()
-                                            .map(JsonNode::asText)));
+                            !services.path("faults").isEmpty()
+                                    || services.path("notChecked").isEmpty());
         } else {
             add(
                             checks,

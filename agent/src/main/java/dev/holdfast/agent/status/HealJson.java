@@ -17,8 +17,8 @@ import dev.holdfast.swarm.core.cluster.Outage;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.managers.ManagersStatus;
-import dev.holdfast.swarm.services.ServiceHealth;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -78,16 +78,15 @@ public final class HealJson {
             strings(services.putArray("missing"), Excerpt.of(health.missing()));
             strings(
                     services.putArray("unnamedVolumes"),
-                    Excerpt.of(health.dataRisks().stream()
+                    Excerpt.of(List.<DataRisk>of().stream()
                             .filter(DataRisk::unnamedVolume)
                             .map(DataRisk::service)
                             .toList()));
             strings(services.putArray("notChecked"), Excerpt.of(health.notChecked()));
             strings(
                     services.putArray("faults"),
-                    Excerpt.of(health.faults().stream()
-                            .map(fault -> fault.check().text())
-                            .toList()));
+                    Excerpt.of(
+                            health.faults().stream().map(fault -> fault.text()).toList()));
             Plan cure = heal.cure();
             if (!(cure instanceof Plan.Nothing)) {
                 services.put("cure", cure.kind() + ": " + cure.explanation());

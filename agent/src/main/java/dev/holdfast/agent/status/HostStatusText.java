@@ -1,7 +1,6 @@
 package dev.holdfast.agent.status;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.swarm.core.cluster.CheckResult;
 import java.time.Clock;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -253,7 +252,7 @@ public final class HostStatusText {
     static void services(StringBuilder text, JsonNode services, String title) {
         if (services.isObject()) {
             JsonNode faults = services.path("faults");
-            String verdict = CheckResult.areNotKnownYet(faults.valueStream().map(JsonNode::asText))
+            String verdict = faults.valueStream().allMatch(f -> f.asText().contains("not known yet"))
                     ? "not known yet"
                     : "not whole";
             text.append(title)

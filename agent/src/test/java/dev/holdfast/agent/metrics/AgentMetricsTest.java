@@ -20,9 +20,9 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.managers.ManagersStatus;
-import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
@@ -259,8 +259,9 @@ class AgentMetricsTest {
                 null,
                 new ServiceHealth(
                         2,
-                        List.of(new ServiceHealth.Fault(
-                                new CheckResult(CheckResult.Kind.TASKS, "s1", "s1", false, "web 1/2"), 0, 0))),
+                        List.of(CheckResult.ofService(CheckResult.Kind.TASKS, "web", false, "web 1/2")),
+                        List.of(),
+                        null),
                 new Plan.Nothing(Reason.AS_IT_SHOULD_BE, ""),
                 Map.of(Action.RESTART_ENGINE, new HealStatus.Count(1, 0)),
                 null,

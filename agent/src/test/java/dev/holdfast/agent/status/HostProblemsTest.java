@@ -16,8 +16,8 @@ import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.managers.ManagersStatus;
-import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import java.time.Instant;
 import java.util.List;
@@ -115,10 +115,15 @@ class HostProblemsTest {
             web 0/1                                         | services-not-whole
             """)
     void whatANewLeaderDoesNotKnowYetIsNoError(String text, String problem) {
-        List<ServiceHealth.Fault> faults = Stream.of("db, not known yet: the leader has not heard h1", text)
-                .map(each -> new ServiceHealth.Fault(CheckResult.of(CheckResult.Kind.TASKS, "", false, each), 0, 0))
+        List<CheckResult> faults = Stream.of("db, not known yet: the leader has not heard h1", text)
+                .map(each -> new CheckResult(
+                        CheckResult.Kind.TASKS,
+                        "",
+                        "",
+                        text.contains("not known yet") ? CheckResult.State.NOT_KNOWN_YET : CheckResult.State.FAILED,
+                        text))
                 .toList();
-        assertThat(problems(SwarmState.HAS_LEADER, null, 0, new ServiceHealth(2, faults)))
+        assertThat(problems(SwarmState.HAS_LEADER, null, 0, new ServiceHealth(2, faults, List.of(), null)))
                 .isEqualTo(problem);
     }
 

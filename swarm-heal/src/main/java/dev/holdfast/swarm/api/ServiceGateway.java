@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -67,6 +68,11 @@ public interface ServiceGateway {
         return new ApiReply.Ok<>(List.of());
     }
 
+    /** What a restart of this engine could break. */
+    default ApiReply<List<RestartHarm>> restartHarms() {
+        return new ApiReply.Ok<>(List.of());
+    }
+
     /** Starts a container that has stopped. */
     @Changes
     default ApiReply<String> start(String containerId) {
@@ -83,27 +89,4 @@ public interface ServiceGateway {
     /** Replaces every task of a service, following its update settings; only a manager with a leader can. */
     @Changes
     ApiReply<String> refresh(String serviceId);
-
-    /** Why a restart of this engine could do harm to what runs on it; empty if there is no known risk. */
-    default ApiReply<String> engineRestartRisk() {
-        return new ApiReply.Ok<>("");
-    }
-
-    /** The part of {@link #engineRestartRisk} that concerns the containers outside of services. */
-    default ApiReply<String> standaloneRisk() {
-        return engineRestartRisk();
-    }
-
-    /** Why the engine would not start again after a restart; empty if its settings show no reason. */
-    default ApiReply<String> startRisk() {
-        return new ApiReply.Ok<>("");
-    }
-
-    /** The part of {@link #engineRestartRisk} that concerns running tasks that may need long to stop. */
-    default ApiReply<String> slowStopRisk() {
-        return new ApiReply.Ok<>("");
-    }
-
-    /** Why a new task of the service could lack its data; empty if there is no known risk. */
-    ApiReply<String> dataRisk(String serviceId);
 }

@@ -23,6 +23,7 @@ import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -251,21 +252,6 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<String> standaloneRisk() {
-        return RestartRisk.ofStandalone(api);
-    }
-
-    @Override
-    public ApiReply<String> startRisk() {
-        return RestartRisk.ofStart(api, settingsFile);
-    }
-
-    @Override
-    public ApiReply<String> slowStopRisk() {
-        return RestartRisk.ofSlowStop(api);
-    }
-
-    @Override
     public List<CheckResult> checkStandalone() {
         return StandaloneContainers.check(api);
     }
@@ -278,8 +264,13 @@ public final class DockerServiceGateway implements ServiceGateway {
                         text(container.getId()),
                         StandaloneContainers.name(container),
                         !"exited".equals(StandaloneContainers.state(container).getStatus()),
-                        RestartRisk.isMeantToRun(container),
+                        RestartHarms.isMeantToRun(container),
                         instant(StandaloneContainers.state(container).getStartedAt())));
+    }
+
+    @Override
+    public ApiReply<List<RestartHarm>> restartHarms() {
+        return RestartHarms.read(api, settingsFile);
     }
 
     @Override
@@ -290,16 +281,6 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<String> refresh(String serviceId) {
         return api.replaceTasks(serviceId);
-    }
-
-    @Override
-    public ApiReply<String> engineRestartRisk() {
-        return standaloneRisk().then(risk -> risk.isEmpty() ? RestartRisk.ofTasks(api) : new ApiReply.Ok<>(risk));
-    }
-
-    @Override
-    public ApiReply<String> dataRisk(String serviceId) {
-        return RestartRisk.ofData(api, serviceId);
     }
 
     @Override

@@ -16,9 +16,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Container;
-import com.github.dockerjava.api.model.ContainerConfig;
 import com.github.dockerjava.api.model.ContainerMount;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.ContainerSpec;
@@ -86,9 +84,7 @@ final class EngineJson {
                     Set.of("Id", "Name", "State", "RestartCount", "HostConfig", "NetworkSettings")),
             entry(HostConfig.class, Set.of("RestartPolicy", "NetworkMode", "PidMode", "IpcMode")),
             entry(NetworkSettings.class, Set.of("Networks")),
-            entry(ContainerNetwork.class, Set.of("NetworkID", "Aliases")),
-            entry(InspectImageResponse.class, Set.of("Config")),
-            entry(ContainerConfig.class, Set.of("Volumes")));
+            entry(ContainerNetwork.class, Set.of("NetworkID", "Aliases")));
 
     /** Texts that are kept, such as names and error messages, are cut to this length. */
     private static final int MAX_TEXT = 500;

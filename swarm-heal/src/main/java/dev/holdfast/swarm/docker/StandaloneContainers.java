@@ -101,7 +101,8 @@ final class StandaloneContainers {
     /** {@return a failed check for each container that has dropped off a network} */
     static List<CheckResult> check(DockerApi api) {
         if (!(list(api, "/containers/json") instanceof ApiReply.Ok<Map<String, List<String>>>(var networks))) {
-            return List.of(CheckResult.notChecked("containers outside of services, because the engine did not answer"));
+            return List.of(CheckResult.notChecked(
+                    CheckResult.Kind.CONTAINER, "containers outside of services, because the engine did not answer"));
         }
         List<CheckResult> checks = new ArrayList<>();
         networks.values().stream()
@@ -112,7 +113,9 @@ final class StandaloneContainers {
                                                 .map(network -> droppedOff(network, networks.keySet()))
                                         instanceof ApiReply.Ok<List<CheckResult>>(List<CheckResult> dropped)
                                 ? dropped
-                                : List.of(CheckResult.notChecked("containers outside of services on network " + id))));
+                                : List.of(CheckResult.notChecked(
+                                        CheckResult.Kind.CONTAINER,
+                                        "containers outside of services on network " + id))));
         return List.copyOf(checks);
     }
 
@@ -124,9 +127,9 @@ final class StandaloneContainers {
                 .filter(each -> text(network, "Driver").equals("overlay")
                         && containerIds.contains(each.getKey())
                         && !announced.contains(text(each.getValue(), "EndpointID")))
-                .map(each -> CheckResult.of(
+                .map(each -> CheckResult.ofService(
                         CheckResult.Kind.CONTAINER,
-                        each.getKey(),
+                        text(each.getValue(), "Name"),
                         false,
                         "container %1$s has dropped off network %2$s; docker restart %1$s brings it back"
                                 .formatted(text(each.getValue(), "Name"), text(network, "Name"))))

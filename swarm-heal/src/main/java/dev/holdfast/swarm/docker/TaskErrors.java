@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -12,7 +13,7 @@ final class TaskErrors {
             "|",
             "non-zero exit \\(\\d{1,3}\\)",
             "unhealthy container",
-            "No such container",
+            SwarmTask.NO_CONTAINER,
             "No such image",
             "no suitable node",
             "scheduling constraints not satisfied",

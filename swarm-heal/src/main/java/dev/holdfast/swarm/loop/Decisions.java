@@ -21,6 +21,7 @@ final class Decisions {
 
     private final Journal journal;
     private final HealListener listener;
+    private final ServiceLog services = new ServiceLog();
     private final Map<Rules, Plan> told = new EnumMap<>(Rules.class);
     private final Map<Reason, Long> refusals = new ConcurrentHashMap<>();
     private @Nullable SwarmSnapshot before;
@@ -43,6 +44,7 @@ final class Decisions {
             listener.stateChanged(seen);
         }
         round.plans().forEach((rule, plan) -> tell(rule, plan, round.world()));
+        services.tell(round);
         listener.round(round);
     }
 

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -135,10 +136,15 @@ final class Executor {
             case Call.Force force -> verifyLeads(ports.swarm().forceNewCluster(force.request()));
 
             // After a force.
+            case Call.ReviveNetwork revival -> verifyStarted(ports.swarm().reviveNetwork(revival.request()));
+            case Call.StartNode start -> verifyStarted(ports.swarm().forceNewCluster(start.request()));
+            case Call.StartContainer container -> ports.services().start(container.subject());
+            case Call.StartService service -> ports.services().refresh(service.subject());
             case Call.RestartEngine _ ->
                 ports.host().restartEngine(now.settings().heal().restartEngine());
 
             // The kernel.
+            case Call.Reconnect stalled -> ports.host().reset(stalled.manager());
             case Call.RemoveLink link -> ports.host().removeLink(link.index());
 
             // This node.
@@ -189,5 +195,12 @@ final class Executor {
                                 former.availability(),
                                 join.addresses()));
         };
+    }
+
+    /** A node that stays stopped will not lead, however long one waits. */
+    private ApiReply<String> verifyStarted(ApiReply<String> answer) {
+        return senses.ask(new Question.Poll()).snapshot().state() == SwarmState.INACTIVE
+                ? new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, answer.text() + "; the node stays stopped")
+                : verifyLeads(answer);
     }
 }

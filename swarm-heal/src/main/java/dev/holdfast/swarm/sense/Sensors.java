@@ -4,10 +4,15 @@ import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.services.CheckSchedule;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Observation;
@@ -17,9 +22,11 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Answers each {@link Question}. Blocks, but never for ever. Thread-safe. */
 public final class Sensors {
@@ -58,6 +65,22 @@ public final class Sensors {
             // Before a force.
 
             // After a force.
+            case Question.Listens _ -> listens(world.engine().snapshot());
+            case Question.Networks _ -> withLeader(world).then(this::overlay);
+            case Question.Clients(boolean thorough) ->
+                withLeader(world).then(seen -> clients(seen, thorough || CheckSchedule.looksInside(world)));
+            case Question.Standalone _ -> ports.services().standalone();
+            case Question.RestartHarms _ -> ports.services().restartHarms();
+            case Question.LogEnd _ -> ports.swarm().lastIndex();
+            case Question.Connect(Endpoint to) -> ports.managers().answers(to);
+            case Question.Stalled _ ->
+                world.managers().stream()
+                        .map(Manager::endpoint)
+                        .filter(Objects::nonNull)
+                        .filter(ports.host()::isStalled)
+                        .collect(Collectors.toSet());
+            case Question.LinksDown _ -> ports.host().linksDown();
+            case Question.LinkDown(int index) -> ports.host().linksDown().containsKey(index);
 
             // The managers.
             case Question.Inventory _ -> ports.administration().inventory();
@@ -84,6 +107,32 @@ public final class Sensors {
                 SwarmClassifier.classify(engine.observe(), ports.clock().nanos()),
                 engine.dataFolder(),
                 engine.hasLiveRestore());
+    }
+
+    /** A node without an address has no port to miss. */
+    private boolean listens(@Nullable SwarmSnapshot seen) {
+        return seen == null
+                || seen.nodeAddress().isEmpty()
+                || ports.managers().listensHere(new Endpoint(seen.nodeAddress(), Endpoint.GOSSIP_PORT));
+    }
+
+    private static ApiReply<SwarmSnapshot> withLeader(World world) {
+        return world.engine()
+                .withLeader()
+                .<ApiReply<SwarmSnapshot>>map(ApiReply.Ok::new)
+                .orElseGet(ApiReply.NotAsked::new);
+    }
+
+    private ApiReply<Overlay> overlay(SwarmSnapshot seen) {
+        ServiceGateway engine = ports.services();
+        return engine.loadBalancers(seen.nodeAddress())
+                .then(all -> engine.gossipPeers().map(peers -> new Overlay(peers, Set.copyOf(all))));
+    }
+
+    /** Lists the tasks anew, because one that has moved would look like a fault. */
+    private ApiReply<List<CheckResult>> clients(SwarmSnapshot seen, boolean inside) {
+        ClientSensor client = new ClientSensor(ports.services(), ports.managers(), ports.threads());
+        return workload(ports.services()).map(all -> client.check(seen, all, inside));
     }
 
     private Set<String> livingNodes(TaskMap map) {

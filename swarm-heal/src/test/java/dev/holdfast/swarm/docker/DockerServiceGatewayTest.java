@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Container;
+import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import dev.holdfast.swarm.docker.EngineJson.EngineTask;
@@ -14,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.assertj.core.api.AbstractStringAssert;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,29 +25,23 @@ class DockerServiceGatewayTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            # mode        | restart policy           | mount                        | constraint         | risk
-            Replicated    | "Condition":"any"        | "Type":"tmpfs"               | node.role==manager | ^$
-            ReplicatedJob | "Condition":"any"        | "Type":"tmpfs"               | node.role==manager | job
-            Replicated    | "Condition":"on-failure" | "Type":"tmpfs"               | node.role==manager | restart policy
-            Replicated    | "MaxAttempts":3          | "Type":"tmpfs"               | node.role==manager | restart policy
-            Replicated    | "MaxAttempts":0          | "Source":"d"                 | node.role==manager | data
-            Replicated    | "MaxAttempts":0          | "Source":"d"                 | node.hostname != a | data
-            Replicated    | "MaxAttempts":0          | "Source":"d"                 | node.hostname == a | ^$
-            Replicated    | "MaxAttempts":0          | "Source":"d","ReadOnly":true | node.role==manager | data
-            Replicated    | "MaxAttempts":0          | "Type":"bind","ReadOnly":true | node.role==manager | ^$
-            Global        | "MaxAttempts":0          | "Source":"d"                 | node.role==manager | ^$
-            Global        | "MaxAttempts":0          | "Type":"volume"              | node.role==manager | data
-            Global        | "MaxAttempts":0          | "Source":"{{.Task.ID}}"      | node.role==manager | data
-            Global        | "MaxAttempts":0          | "Source":"{{.Task.Slot}}"    | node.role==manager | ^$
-            Global        | "Delay":3600000000000    | "Type":"tmpfs"               | node.role==manager | delay
+            # mode        | restart policy           | risk
+            Replicated    | "Condition":"any"        | ^$
+            ReplicatedJob | "Condition":"any"        | job
+            Replicated    | "Condition":"on-failure" | restart policy
+            Replicated    | "MaxAttempts":3          | restart policy
+            Global        | "MaxAttempts":0          | ^$
+            Global        | "Delay":3600000000000    | delay
             """)
-    void whatARestartPutsAtRisk(String mode, String restart, String mount, String constraint, String risk)
-            throws Exception {
+    void whatARestartPutsAtRisk(String mode, String restart, String risk) throws Exception {
         String spec = """
-                {"Mode":{"%s":{}},"TaskTemplate":{"RestartPolicy":{%s},
-                 "ContainerSpec":{"Mounts":[{%s}]},"Placement":{"Constraints":["%s"]}}}
-                """.formatted(mode, restart, mount, constraint);
-        assertThat(RestartRisk.riskOf(withSpec(spec))).containsPattern(risk);
+                {"Mode":{"%s":{}},"TaskTemplate":{"RestartPolicy":{%s}}}
+                """.formatted(mode, restart);
+        assertHarms(RestartHarms.ofService(withSpec(spec))).containsPattern(risk);
+    }
+
+    private static AbstractStringAssert<?> assertHarms(List<RestartHarm> harms) {
+        return assertThat(String.join("", harms.stream().map(RestartHarm::text).toList()));
     }
 
     @ParameterizedTest
@@ -64,7 +60,7 @@ class DockerServiceGatewayTest {
                 {"Name":"/dns","State":{"Status":"running"},"HostConfig":{"RestartPolicy":{"Name":"%s"},"NetworkMode":"%s"},
                  "NetworkSettings":{"Networks":{"n":{"NetworkID":"%s"}}}}
                 """.formatted(policy, mode, network);
-        assertThat(RestartRisk.riskOfStandalone(EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
+        assertHarms(RestartHarms.ofStandalone(EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
                 .containsPattern(returns ? "^$" : "container dns,");
     }
 
@@ -84,7 +80,7 @@ class DockerServiceGatewayTest {
                 {"Name":"/db","RestartCount":3,"State":{"Status":"exited","ExitCode":%d},
                  "HostConfig":{"RestartPolicy":{"Name":"%s","MaximumRetryCount":%d}}}
                 """.formatted(code, policy, tries);
-        assertThat(RestartRisk.riskOfStandalone(EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
+        assertHarms(RestartHarms.ofStandalone(EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
                 .containsPattern(starts ? "start the stopped container db;" : "^$");
     }
 
@@ -104,10 +100,8 @@ class DockerServiceGatewayTest {
     void settingsWithWhichTheEngineWouldNotStartAgain(
             String version, String settings, String risk, @TempDir Path folder) throws Exception {
         Path file = folder.resolve("daemon.json");
-        assertThat(RestartRisk.riskOfSettings(file, version))
-                .as("without a file")
-                .isEmpty();
-        assertThat(RestartRisk.riskOfSettings(Files.writeString(file, settings), version))
+        assertHarms(RestartHarms.ofSettings(file, version)).as("without a file").isEmpty();
+        assertHarms(RestartHarms.ofSettings(Files.writeString(file, settings), version))
                 .containsPattern(risk);
     }
 
@@ -115,9 +109,9 @@ class DockerServiceGatewayTest {
     @CsvSource({"0, ^$", "10000000000, ^$", "11000000000, kill db"})
     void anEngineThatRestartsKillsATaskAfterTenSeconds(long graceNanos, String risk) throws Exception {
         String spec = """
-                {"Name":"db","TaskTemplate":{"ContainerSpec":{"StopGracePeriod":%d}}}
+                {"Name":"db","Mode":{"Global":{}},"TaskTemplate":{"ContainerSpec":{"StopGracePeriod":%d}}}
                 """.formatted(graceNanos);
-        assertThat(RestartRisk.riskOfKill(withSpec(spec))).containsPattern(risk);
+        assertHarms(RestartHarms.ofService(withSpec(spec))).containsPattern(risk);
     }
 
     @ParameterizedTest

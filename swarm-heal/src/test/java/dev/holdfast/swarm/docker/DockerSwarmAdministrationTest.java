@@ -258,21 +258,4 @@ class DockerSwarmAdministrationTest {
         answer("/secrets", 500, "{\"message\":\"no leader\"}");
         assertThat(administration.inventory()).isEqualTo(new ApiReply.Refused<>(500, "no leader"));
     }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            200 | null          | ^$
-            200 | {"/named/":{}} | ^$
-            200 | {"/data":{}}  | /data
-            404 | null          | unknown
-            """)
-    void theVolumesOfTheImageAreARisk(int status, String volumes, String risk) {
-        answer("/services/s1", 200, """
-                {"Spec":{"Mode":{"Global":{}},"TaskTemplate":{"ContainerSpec":
-                 {"Image":"shop/db:7@sha256:ab","Mounts":[{"Source":"d","Target":"/named"}]}}}}""");
-        answer("/images/shop/db:7@sha256:ab/json", status, "{\"Config\":{\"Volumes\":" + volumes + "}}");
-        var gateway = new DockerServiceGateway(new EngineClient(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
-        assertThat(gateway.dataRisk("s1").text()).containsPattern(risk);
-    }
 }

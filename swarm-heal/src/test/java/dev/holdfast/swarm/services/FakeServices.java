@@ -15,11 +15,6 @@ import java.util.Set;
 public class FakeServices implements ServiceGateway {
 
     @Override
-    public ApiReply<String> dataRisk(String serviceId) {
-        return new ApiReply.Ok<>("");
-    }
-
-    @Override
     public ApiReply<List<SwarmService>> services() {
         return new ApiReply.Ok<>(List.of());
     }

@@ -1,63 +1,87 @@
 package dev.holdfast.swarm.core.cluster;
 
-import java.util.stream.Stream;
-
 /**
  * The result of one check from a client's view.
  *
- * @param subject the id of the service, the node, or a container outside of services
- * @param target {@code node-id:port} for {@link Kind#PORT}, else the same as the subject
- * @param good whether it passed
- * @param text a description for users
+ * @param service the name of the service, or of a container outside of services; empty if it is about none
+ * @param nodeId empty if it is about no single node
+ * @param text for people only
  */
-public record CheckResult(Kind kind, String subject, String target, boolean good, String text) {
-
-    /** In the text of a check that fails only because a new leader has not heard a node yet. */
-    public static final String NOT_KNOWN_YET = ", not known yet: ";
+public record CheckResult(Kind kind, String service, String nodeId, State state, String text) {
 
     /** What is checked. */
     public enum Kind {
-        /** Whether the leader lists another node as ready. */
+        /** Whether the engine lists the services and their tasks. */
+        LIST,
+        /** Whether the leader lists a node as ready. */
         NODE,
-        /** Whether another node's overlay network answers. */
-        OVERLAY,
         /** Whether the desired number of tasks run. */
         TASKS,
+        /** A service publishes a port, but its tasks have completed or fit on no node. */
+        PORT_WITHOUT_TASK,
         /** Whether this node's overlay network answers. Without it no name resolves and no task starts. */
         NETWORK,
-        /** Whether a published port answers on a node that should serve it. */
-        PORT,
+        /** Whether this engine has any gossip. A slow one can lose it in a force. */
+        OWN_GOSSIP,
         /** Whether this node's load balancers reach the tasks on other nodes. After a force they don't. */
         LOAD_BALANCER,
-        /** Whether a local container works: it is not paused, is on its networks, and resolves a name. */
+        /** Whether this engine gossips with every manager. If not, the overlay networks have split into parts. */
+        GOSSIP,
+        /** Whether another node's overlay network answers. */
+        OVERLAY,
+        /** Whether a published port answers on a node that should serve it. */
+        PORT,
+        /** Whether a local container is not paused, and is on its networks. */
         CONTAINER,
         /** Whether a service name resolves to exactly the running tasks. */
         NAME,
-        /** Whether this engine gossips with every manager. If not, the overlay networks have split into parts. */
-        GOSSIP,
-        /** Whether this engine has any gossip. A slow one can lose it in a force. */
-        OWN_GOSSIP,
         /** Whether a local container reaches the tasks' own addresses. */
-        ADDRESS,
-        /** Names what could not be checked. It is no fault, so it counts as good. */
-        NOT_CHECKED
+        ADDRESS
     }
 
-    public static CheckResult of(Kind kind, String subject, boolean good, String text) {
-        return new CheckResult(kind, subject, subject, good, text);
+    /** How it ended. */
+    public enum State {
+        GOOD,
+        FAILED,
+        /** A new leader has not heard a node yet. */
+        NOT_KNOWN_YET,
+        /** It could not be tried. That is no fault. */
+        NOT_CHECKED;
+
+        public static State of(boolean good) {
+            return good ? GOOD : FAILED;
+        }
     }
 
-    public static CheckResult notChecked(String text) {
-        return of(Kind.NOT_CHECKED, "", true, "not checked: " + text);
+    public static CheckResult ofService(Kind kind, String service, boolean good, String text) {
+        return new CheckResult(kind, service, "", State.of(good), text);
     }
 
-    /** {@return whether the texts of these faults all say {@link #NOT_KNOWN_YET}} */
-    public static boolean areNotKnownYet(Stream<String> faults) {
-        return faults.allMatch(text -> text.contains(NOT_KNOWN_YET));
+    public static CheckResult ofNode(Kind kind, String nodeId, boolean good, String text) {
+        return new CheckResult(kind, "", nodeId, State.of(good), text);
     }
 
-    /** {@return a key that identifies the check across rounds} */
-    public String key() {
-        return kind + " " + subject + (kind == Kind.PORT ? " " + target : "");
+    public static CheckResult notChecked(Kind kind, String text) {
+        return new CheckResult(kind, "", "", State.NOT_CHECKED, "not checked: " + text);
+    }
+
+    /** {@return whether nothing speaks against whole services} */
+    public boolean good() {
+        return state == State.GOOD || state == State.NOT_CHECKED;
+    }
+
+    /** {@return whether it is about the number of a service's tasks} */
+    public boolean countsTasks() {
+        return kind == Kind.TASKS || kind == Kind.PORT_WITHOUT_TASK;
+    }
+
+    /** {@return whether it is about the way to the tasks, which Swarm does not mend} */
+    public boolean concernsReach() {
+        return !countsTasks() && kind != Kind.NODE && kind != Kind.LIST;
+    }
+
+    /** {@return whether a container has told it} A container can say anything, so this is only shown. */
+    public boolean comesFromInside() {
+        return kind == Kind.NAME || kind == Kind.ADDRESS;
     }
 }

@@ -28,28 +28,11 @@ public record SwarmTask(
         Instant at,
         Map<String, String> addresses) {
 
-    /** Begins the message of a task whose node a new leader has not heard yet. */
-    public static final String NOT_HEARD = "the leader has not heard ";
+    /** The engine's words for a task whose container is gone. */
+    public static final String NO_CONTAINER = "No such container";
 
     public SwarmTask {
         addresses = Map.copyOf(addresses);
-    }
-
-    /** {@return the tasks; running ones on nodes that are not ready get the state "unknown"} */
-    public static List<SwarmTask> markUnknownOnUnreadyNodes(List<SwarmTask> tasks, List<SwarmNode> nodes) {
-        Map<String, String> unreadyNodes = nodes.stream()
-                .filter(node -> !node.isReady())
-                .collect(Collectors.toMap(
-                        SwarmNode::id,
-                        node -> node.isUnknown()
-                                ? NOT_HEARD + node.hostname()
-                                : node.hostname() + " is " + node.state()));
-        return tasks.stream()
-                .map(task -> {
-                    String newMessage = unreadyNodes.get(task.nodeId());
-                    return newMessage == null || !task.isRunning() ? task : task.with("unknown", newMessage);
-                })
-                .toList();
     }
 
     /** {@return the tasks of a service} There may be thousands of both, so don't search all tasks for each service. */
@@ -93,5 +76,10 @@ public record SwarmTask(
     /** {@return whether it works, as far as the managers know} */
     public boolean isRunning() {
         return desired.equals("running") && state.equals("running");
+    }
+
+    /** {@return whether it failed because a restart of its engine removed its container} */
+    public boolean hasLostContainer() {
+        return state.equals("failed") && message.contains(NO_CONTAINER);
     }
 }

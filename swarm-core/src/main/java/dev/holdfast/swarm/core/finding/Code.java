@@ -59,7 +59,13 @@ public enum Code {
     DOCKER_DOWN(Severity.ERROR),
     /** A Swarm node has a problem that it can't fix by itself. */
     SWARM_NODE_SICK(Severity.ERROR),
-    /** Services lack tasks, or clients can't reach them. */
+    /** The leader does not hear a node. */
+    NODE_DOWN(Severity.ERROR),
+    /** A node's part of the overlay networks is dead, or cut off from the rest. */
+    NETWORK_BROKEN(Severity.ERROR),
+    /** A service runs, but clients don't reach it by its port or its name. */
+    SERVICE_UNREACHED(Severity.ERROR),
+    /** A service lacks tasks. */
     SERVICES_NOT_WHOLE(Severity.ERROR),
     /** A new leader has not heard all nodes yet, so it does not know whether their tasks run. */
     SERVICES_UNKNOWN(Severity.WARNING),

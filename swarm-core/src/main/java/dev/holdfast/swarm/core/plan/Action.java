@@ -27,8 +27,29 @@ public enum Action implements LabelledEnum {
             Step.BEGINS,
             Risk.STOPS_TASKS,
             Risk.COSTS_A_VOTE),
+    REVIVE_NETWORK(
+            Call.ReviveNetwork.class,
+            Scope.CLUSTER,
+            Limit.perHour(6),
+            Step.BEGINS,
+            Risk.STOPS_TASKS,
+            Risk.EVICTS_MANAGERS),
+    START_NODE(
+            Call.StartNode.class,
+            Scope.CLUSTER,
+            new Limit(30, Duration.ofSeconds(2)),
+            Step.FINISHES,
+            Risk.EVICTS_MANAGERS),
+    START_CONTAINER(Call.StartContainer.class, Scope.ENGINE, Limit.perHour(4), Step.FINISHES),
+    START_SERVICE(
+            Call.StartService.class,
+            Scope.ENGINE,
+            new Limit(6, Duration.ofSeconds(10)),
+            Step.BEGINS,
+            Risk.STARTS_TASKS),
 
     // The kernel.
+    RECONNECT(Call.Reconnect.class, Scope.KERNEL, Limit.perHour(20), Step.BEGINS),
     REMOVE_LINK(Call.RemoveLink.class, Scope.KERNEL, Limit.perHour(3), Step.BEGINS),
 
     // This node.

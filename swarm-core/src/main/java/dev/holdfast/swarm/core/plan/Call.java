@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.plan;
 
 import dev.holdfast.swarm.core.cluster.Attachment;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -8,7 +9,9 @@ import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import java.net.InetAddress;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -20,6 +23,11 @@ public sealed interface Call {
     /** {@return the id or name of what it changes; empty for this node} Limits count for each subject. */
     default String subject() {
         return "";
+    }
+
+    /** {@return the ids of the tasks that it stops on this host} */
+    default Set<String> tasks() {
+        return Set.of();
     }
 
     default Action action() {
@@ -42,13 +50,43 @@ public sealed interface Call {
 
     // ---- after a force
 
-    /** Restarts Docker. */
-    record RestartEngine() implements Call {}
+    /**
+     * Restarts Docker.
+     *
+     * @param withForce whether it follows the force at once
+     * @param containers those outside of services that must come back: their last start, by id
+     */
+    record RestartEngine(boolean withForce, Set<String> tasks, Map<String, Instant> containers) implements Call {}
+
+    /**
+     * Stops the node of the only manager, and forces again.
+     *
+     * @param others the managers that the first force threw out
+     * @param index the end of the raft log on disk; 0 if the agent can't read it
+     */
+    record ReviveNetwork(ForceRequest request, List<Manager> others, long index, Set<String> tasks) implements Call {}
+
+    /** Repeats the force of a {@link ReviveNetwork}. */
+    record StartNode(ForceRequest request) implements Call {}
+
+    /** Starts a container outside of services. */
+    record StartContainer(String subject) implements Call {}
+
+    /** Replaces the tasks of a service. */
+    record StartService(String subject) implements Call {}
 
     // ---- the kernel
 
     /** Deletes a link. */
     record RemoveLink(String subject, int index) implements Call {}
+
+    /** Resets the stalled connections to a manager. */
+    record Reconnect(Endpoint manager) implements Call {
+        @Override
+        public String subject() {
+            return manager.toString();
+        }
+    }
 
     // ---- this node
 

@@ -121,6 +121,7 @@ public enum Reason implements LabelledEnum {
     OVERLAY_SPLIT("after a force, this engine and the managers that returned have not found each other's gossip"),
     STALE_LOAD_BALANCER("after a force, this engine's load balancers reach no task on another node until it restarts"),
     GOSSIP_DEAD("the engine was too slow to leave the gossip, and finds no name and no other node until it restarts"),
+    NODE_STOPPED("the agent stopped this node to revive its network, and forces again to start it"),
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
     STOPPED_BY_RESTART("the agent restarted the engine, and the engine did not start a container again"),
     CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),

@@ -18,8 +18,15 @@ public enum Rules implements LabelledEnum, Rule {
     FORCE(_ -> Plan.allWell()),
 
     // What a force leaves behind.
+    START_NODE(new StartNode()),
+    RESTART_ENGINE(new RestartEngine()),
+    REVIVE_NETWORK(new ReviveNetwork()),
+    START_CONTAINER(new StartContainer()),
+    START_SERVICE(new StartService()),
 
     // The kernel.
+    RECONNECT(new Reconnect()),
+    REMOVE_LINK(new RemoveLink()),
 
     // The managers.
     REJOIN(new Rejoin()),

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.services.CheckSchedule;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
@@ -45,6 +46,7 @@ public final class Watch {
         if (world.engine().is(SwarmState.HAS_LEADER)) {
             needs.add(new Need(new Question.Services(), SERVICES));
         }
+        needs.addAll(CheckSchedule.needs(world));
         return needs;
     }
 

@@ -11,10 +11,16 @@ import dev.holdfast.swarm.core.time.Timed;
  * @param dataFolder where the engine keeps its data
  */
 public record Memory(
-        boolean everInSwarm, String dataFolder, KnownManagers known, Copy copy, TaskMap tasks, Roles roles) {
+        boolean everInSwarm,
+        String dataFolder,
+        KnownManagers known,
+        Copy copy,
+        TaskMap tasks,
+        Roles roles,
+        Announcements announcements) {
 
-    public static final Memory EMPTY =
-            new Memory(false, "/var/lib/docker", KnownManagers.NONE, Copy.NONE, TaskMap.NONE, Roles.NONE);
+    public static final Memory EMPTY = new Memory(
+            false, "/var/lib/docker", KnownManagers.NONE, Copy.NONE, TaskMap.NONE, Roles.NONE, Announcements.NONE);
 
     /** @param world has the answer already */
     Memory after(Observation seen, World world) {
@@ -30,6 +36,7 @@ public record Memory(
                 polled ? known.after(snapshot) : known,
                 polled ? copy.after(snapshot) : copy,
                 tasks.after(answer.question(), world),
-                roles.after(answer, snapshot, world));
+                roles.after(answer, snapshot, world),
+                announcements.after(seen, world));
     }
 }

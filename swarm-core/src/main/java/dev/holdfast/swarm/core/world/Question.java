@@ -1,10 +1,14 @@
 package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.RestartHarm;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
@@ -15,6 +19,7 @@ import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.plan.Plan;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -80,6 +85,52 @@ public sealed interface Question<T> {
     // ---- before a force
 
     // ---- after a force
+
+    /** Whether the engine listens on the gossip port. */
+    record Listens() implements Question<Boolean> {}
+
+    /** This engine's part of the overlay networks. Needs a leader. */
+    record Networks() implements Question<ApiReply<Overlay>> {}
+
+    /**
+     * What clients on this host get from the services. Needs a leader, and takes up to half a minute.
+     *
+     * @param thorough whether to enter containers in any case
+     */
+    record Clients(boolean thorough) implements Question<ApiReply<List<CheckResult>>> {
+        public static final Clients ROUTINE = new Clients(false);
+    }
+
+    /** The containers outside of services, running or not. */
+    record Standalone() implements Question<ApiReply<List<StandaloneContainer>>> {
+        @Override
+        public boolean dependsOn(Change change) {
+            return change == Change.ENGINE;
+        }
+    }
+
+    /** What a restart of the engine could break. */
+    record RestartHarms() implements Question<ApiReply<List<RestartHarm>>> {}
+
+    /** The last raft index on the engine's disk; 0 if there is none, or it can't be read. */
+    record LogEnd() implements Question<Long> {}
+
+    /** Whether a TCP port accepts a connection. */
+    record Connect(Endpoint to) implements Question<Boolean> {}
+
+    /** The managers to which a connection has sent the same data several times. */
+    record Stalled() implements Question<Set<Endpoint>> {}
+
+    /** The names of this host's links that are down, by index. */
+    record LinksDown() implements Question<Map<Integer, String>> {
+        @Override
+        public boolean dependsOn(Change change) {
+            return change == Change.ENGINE;
+        }
+    }
+
+    /** Whether one of them still is. */
+    record LinkDown(int index) implements Question<Boolean> {}
 
     // ---- the managers
 

@@ -11,10 +11,15 @@ import java.util.List;
  * @param wishes what the rules want, and since when without a break
  */
 public record Timers(
-        Moment started, List<Timed<Plan.Act>> wishes, Following following, SignsOfLife signs, NodeTimers nodes) {
+        Moment started,
+        List<Timed<Plan.Act>> wishes,
+        Following following,
+        SignsOfLife signs,
+        NodeTimers nodes,
+        Calm calm) {
 
     static Timers start(Moment now) {
-        return new Timers(now, List.of(), Following.NONE, SignsOfLife.NONE, NodeTimers.start(now));
+        return new Timers(now, List.of(), Following.NONE, SignsOfLife.NONE, NodeTimers.start(now), Calm.start(now));
     }
 
     /** {@return since when a rule has wanted this; {@code now} if it is new} */
@@ -33,7 +38,8 @@ public record Timers(
                 seen instanceof Observation.Planned planned ? wished(planned, world.now()) : wishes,
                 following.after(seen),
                 signs.after(seen, world),
-                nodes.after(seen));
+                nodes.after(seen),
+                calm.after(seen, world));
     }
 
     private List<Timed<Plan.Act>> wished(Observation.Planned planned, Moment now) {

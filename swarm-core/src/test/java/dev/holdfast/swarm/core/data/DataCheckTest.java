@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,7 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class DataCheckTest {
-    private static final Plan.Act RESTART = new Plan.Act(new Call.RestartEngine(), Reason.STALE_LOAD_BALANCER, "");
+    private static final Plan.Act RESTART =
+            new Plan.Act(new Call.RestartEngine(false, Set.of(), Map.of()), Reason.STALE_LOAD_BALANCER, "");
     private final Shop shop = new Shop();
 
     private String refusal() {

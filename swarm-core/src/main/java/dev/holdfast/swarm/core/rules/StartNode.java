@@ -1,0 +1,98 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.Need;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Repeats the force for a node that {@link ReviveNetwork} has stopped and not started again. Its state is still on disk. */
+final class StartNode implements Rule {
+
+    /** After this time the node is left to the operator. */
+    private static final Duration GIVE_UP = Duration.ofMinutes(10);
+
+    /** An agent that can't read the raft log would not notice that an operator made the node leave. */
+    private static final Duration GIVE_UP_BLIND = Duration.ofMinutes(1);
+
+    private static final Duration EVERY = Duration.ofSeconds(5);
+
+    @Override
+    public Plan decide(World world) {
+        Call.ReviveNetwork revival = unfinished(world);
+        if (revival == null) {
+            return Plan.allWell();
+        }
+        if (needs(world).stream().anyMatch(need -> world.answer(need.question()).isEmpty())) {
+            return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
+        }
+        // If the data is gone, a force would make an empty Swarm.
+        if (revival.index() > 0 && world.answer(new Question.LogEnd()).orElseThrow() == 0) {
+            return new Plan.Nothing(Reason.ON_PURPOSE, "");
+        }
+        List<Manager> others = revival.others();
+        if (others.isEmpty()) {
+            return new Plan.Refuse(Reason.MANAGERS_UNKNOWN, "the node stays stopped");
+        }
+        Quorum without = Quorum.of(others, manager -> mayVote(manager, world)).plus(false);
+        if (without.holds()) {
+            return new Plan.Refuse(Reason.QUORUM_WITHOUT_US, without.text());
+        }
+        return world.hosts().heardWithin(SwarmSnapshot.MAX_AGE, world.now()).stream()
+                .filter(report -> report.state() == SwarmState.HAS_LEADER)
+                .filter(report -> world.isSameCluster(report)
+                        || others.stream().map(Manager::id).anyMatch(report.nodeId()::equals))
+                .findFirst()
+                .<Plan>map(report -> new Plan.Refuse(Reason.PEER_SEES_LEADER, report.agent()))
+                .orElse(new Plan.Act(new Call.StartNode(revival.request()), Reason.NODE_STOPPED, ""));
+    }
+
+    @Override
+    public List<Need> needs(World world) {
+        Call.ReviveNetwork revival = unfinished(world);
+        if (revival == null) {
+            return List.of();
+        }
+        List<Need> needs = new ArrayList<>(List.of(new Need(new Question.LogEnd(), EVERY)));
+        revival.others().stream()
+                .map(Manager::endpoint)
+                .filter(Objects::nonNull)
+                .forEach(endpoint -> needs.add(new Need(new Question.Connect(endpoint), EVERY)));
+        return List.copyOf(needs);
+    }
+
+    private static boolean mayVote(Manager manager, World world) {
+        Endpoint endpoint = manager.endpoint();
+        return endpoint == null || world.answer(new Question.Connect(endpoint)).orElse(true);
+    }
+
+    private static Call.@Nullable ReviveNetwork unfinished(World world) {
+        Engine engine = world.engine();
+        History.Entry begun = engine.is(SwarmState.INACTIVE)
+                ? world.history().last(Action.REVIVE_NETWORK).orElse(null)
+                : null;
+        if (begun == null || !(begun.call() instanceof Call.ReviveNetwork revival)) {
+            return null;
+        }
+        History since = world.history().after(begun);
+        boolean hasLed = since.last(Action.START_NODE).orElse(begun).result() == Result.SUCCESS
+                || (!engine.lastLeaderId().isEmpty() && begun.ended().isBefore(engine.leaderSeen()));
+        boolean inTime = begun.ended().isWithin(revival.index() > 0 ? GIVE_UP : GIVE_UP_BLIND, world.now());
+        return inTime && !hasLed && since.last(Action.LEAVE).isEmpty() ? revival : null;
+    }
+}

@@ -1,0 +1,5 @@
+/** Whether the services are whole, and what a force has done to them. */
+@NullMarked
+package dev.holdfast.swarm.core.services;
+
+import org.jspecify.annotations.NullMarked;
