@@ -86,4 +86,8 @@ public interface SwarmAdministration {
 
     /** The join tokens of a Swarm, one for each role. */
     record JoinTokens(Secret worker, Secret manager) {}
+
+    /** Pauses an active node and gives it the label {@value SwarmNode#HELD}, or undoes that. */
+    @Changes
+    ApiReply<String> hold(String nodeId, boolean held);
 }

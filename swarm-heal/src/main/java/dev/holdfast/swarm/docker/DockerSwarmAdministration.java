@@ -17,6 +17,7 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.docker.EngineJson.Verbatim;
 import dev.holdfast.swarm.host.StateFolder;
@@ -130,6 +131,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
             template.remove("ForceUpdate");
         }
         spec.remove("Role");
+        removeHold(spec);
+        DockerServiceGateway.removePin(spec);
         boolean node = kind.equals("node");
         if (node && spec.path("Labels").isEmpty() && text(spec, "Availability").equals("active")) {
             return Optional.empty();
@@ -154,7 +157,27 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                 .then(spec -> api.update("/nodes/" + to, "", own -> {
                     own.set("Labels", spec.path("Labels").isObject() ? spec.path("Labels") : own.objectNode());
                     own.put("Availability", text(spec, "Availability"));
+                    removeHold(own);
                 }));
+    }
+
+    @Override
+    public ApiReply<String> hold(String nodeId, boolean held) {
+        return api.update("/nodes/" + nodeId, "", spec -> {
+            removeHold(spec);
+            if (held && text(spec, "Availability").equals("active")) {
+                spec.put("Availability", "pause").withObject("/Labels").put(SwarmNode.HELD, "true");
+            }
+        });
+    }
+
+    /** A node that somebody has drained meanwhile stays so. */
+    private static void removeHold(ObjectNode spec) {
+        if (spec.path("Labels") instanceof ObjectNode labels
+                && labels.remove(SwarmNode.HELD) != null
+                && text(spec, "Availability").equals("pause")) {
+            spec.put("Availability", "active");
+        }
     }
 
     @Override

@@ -29,6 +29,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -272,15 +273,19 @@ public final class DockerSwarmGateway implements SwarmGateway {
             manager = new Manager(
                     id, hostname, endpoint, name(Optional.ofNullable(raft.getReachability())), raft.isLeader());
         }
+        Set<String> labels = new HashSet<>(
+                spec.map(SwarmNodeSpec::getLabels).orElse(Map.of()).keySet());
+        boolean held = labels.remove(SwarmNode.HELD);
+        String availability = name(spec.map(SwarmNodeSpec::getAvailability));
         return new SwarmNode(
                 id,
                 hostname,
                 name(spec.map(SwarmNodeSpec::getRole)),
-                name(spec.map(SwarmNodeSpec::getAvailability)),
+                held && availability.equals("pause") ? "active" : availability,
                 name(status.map(SwarmNodeStatus::getState)),
                 address,
                 node.getVersion() == null ? 0 : orZero(node.getVersion().getIndex()),
-                Set.copyOf(spec.map(SwarmNodeSpec::getLabels).orElse(Map.of()).keySet()),
+                Set.copyOf(labels),
                 manager,
                 DockerPlacements.traits(node));
     }

@@ -160,6 +160,8 @@ final class Executor {
             case Call.Remove node -> ports.administration().removeNode(node.subject());
 
             // Data.
+            case Call.Pause node -> ports.administration().hold(node.subject(), true);
+            case Call.Resume node -> ports.administration().hold(node.subject(), false);
             case Call.Pin pin -> forEach(pin.ties(), tie -> ports.services().pin(tie.serviceId(), tie.host()));
             case Call.Unpin unpin ->
                 forEach(unpin.ties(), tie -> ports.services().unpin(tie.serviceId()));

@@ -29,6 +29,9 @@ public record SwarmNode(
         @Nullable Manager manager,
         Traits traits) {
 
+    /** The label of a node that Holdfast has paused. */
+    public static final String HELD = "holdfast.paused";
+
     /**
      * What the scheduler knows besides.
      *
@@ -124,5 +127,10 @@ public record SwarmNode(
         /** A worker by role, and still a member. */
         LEAVING,
         WORKER
+    }
+
+    /** {@return whether Holdfast has paused it} Its availability and labels show only what its owner has chosen. */
+    public boolean isHeld() {
+        return traits.attributes().containsKey("node.labels." + HELD);
     }
 }

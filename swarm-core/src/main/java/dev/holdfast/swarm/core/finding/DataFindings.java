@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -72,6 +73,18 @@ public final class DataFindings {
                 all.add(pinned(service.spec()));
             }
         }
+        world.engine().withLeader().orElseThrow().nodes().stream()
+                .filter(SwarmNode::isHeld)
+                .filter(node -> node.isReady()
+                        || map.nodes().values().stream()
+                                .noneMatch(other ->
+                                        other.lost() == null && other.host().equals(map.host(node.id()))))
+                .forEach(node -> all.add(new Finding(
+                        Code.NODE_PAUSED,
+                        node.hostname(),
+                        "Holdfast has paused node " + node.hostname()
+                                + " until its old tasks have ended, so that no volume gets two writers.",
+                        List.of())));
         Exposure.all(map).stream()
                 .filter(one -> !one.spec().oneShot())
                 .forEach(one -> all.add(exposed(one.pinnedLate(managers))));

@@ -69,6 +69,8 @@ public enum Action implements LabelledEnum {
     PIN(Call.Pin.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
     /** It takes its turn, because another host may be relying on the pin. */
     UNPIN(Call.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.FINISHES),
+    PAUSE(Call.Pause.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(1)), Step.FINISHES),
+    RESUME(Call.Resume.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(1)), Step.FINISHES),
     ;
 
     /** Whom an action concerns. */

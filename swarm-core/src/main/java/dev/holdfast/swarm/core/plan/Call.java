@@ -146,4 +146,10 @@ public sealed interface Call {
 
     /** Lets them go again. */
     record Unpin(List<Tie> ties) implements Call {}
+
+    /** Keeps new tasks from a node. */
+    record Pause(String subject) implements Call {}
+
+    /** Undoes that. */
+    record Resume(String subject) implements Call {}
 }

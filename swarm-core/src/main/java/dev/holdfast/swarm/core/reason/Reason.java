@@ -186,6 +186,8 @@ public enum Reason implements LabelledEnum {
     // Data.
 
     KEEP_WITH_DATA("Swarm could start these services without their data; a pin costs their docker service rollback"),
+    OLD_TASKS_RUN("old tasks may still write on that node, and new ones would share their volumes"),
+    OLD_TASKS_ENDED("the old tasks of that node have ended, so it may take new ones"),
     PIN_LEFT_OVER("these services run with their data again, and still have the pins of another host"),
     BACK_AT_HOME("these services run with their data again, and need their pins no more"),
 

@@ -72,7 +72,7 @@ final class Pin implements Rule {
     }
 
     /** {@return this host's last force, until the Swarm has got over it} */
-    private static Optional<History.Entry> force(World world) {
+    static Optional<History.Entry> force(World world) {
         return world.history()
                 .last(Action.FORCE)
                 .filter(force -> world.engine().leadsAlone()

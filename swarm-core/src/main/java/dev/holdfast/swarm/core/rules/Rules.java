@@ -13,6 +13,7 @@ import java.util.Optional;
 public enum Rules implements LabelledEnum, Rule {
     // Data comes first: after a force, Swarm moves tasks within seconds.
     PIN(new Pin()),
+    ONE_WRITER(new OneWriter()),
 
     // The quorum.
     FORCE(_ -> Plan.allWell()),

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Code;
@@ -16,6 +18,8 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -156,5 +160,28 @@ class PinsTest {
                 .node(3, "m3", "renamed", "worker", "active", "ready")
                 .look();
         assertThat(shop.finding(Code.DATA_LEFT_BEHIND)).isEmpty();
+    }
+
+    @Test
+    void aHostThatWasGivenUpTakesNoTaskUntilItsOldOnesHaveEnded() {
+        shop.constraints.add("node.hostname==host3");
+        assertThat(shop.down(3)
+                        .runsOn("")
+                        .task(1, "m3", "shutdown", "running")
+                        .look()
+                        .plan(Rules.ONE_WRITER))
+                .as("without a force")
+                .isEmpty();
+        assertThat(shop.lose("").force(Result.SUCCESS).look().plan(Rules.ONE_WRITER))
+                .isEqualTo("pause host3");
+        var held = new SwarmNode.Traits(Map.of("node.labels.holdfast.paused", "true"), Placements.Resources.NONE);
+        shop.nodes.set(
+                2, new SwarmNode("m3", "host3", "manager", "active", "ready", "10.0.0.3", 12, Set.of(), null, held));
+        assertThat(shop.look().pass(60).plan(Rules.ONE_WRITER)).startsWith("wait");
+        assertThat(shop.finding(Code.NODE_PAUSED)).contains("host3");
+        assertThat(shop.runsOn("").look().hears(3, "m3", Set.of("db"), null).plan(Rules.ONE_WRITER))
+                .startsWith("wait");
+        assertThat(shop.hears(3, "m3", Set.of("web"), null).plan(Rules.ONE_WRITER))
+                .isEqualTo("resume host3");
     }
 }
