@@ -1,13 +1,13 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
-import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Outage;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.force.Conditions;
+import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
@@ -83,7 +83,7 @@ public record HealStatus(
         @Nullable ServiceHealth services,
         Plan cure,
         Map<Action, HealStatus.Count> cures,
-        @Nullable BrokenNodeDiagnosis diagnosis,
+        @Nullable Diagnosis diagnosis,
         List<Conditions.Checked> conditions,
         @Nullable Set<String> runningServices) {
 

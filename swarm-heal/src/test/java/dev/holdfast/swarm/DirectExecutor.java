@@ -6,10 +6,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /** An executor service without threads of its own. On a virtual clock, handing work to a thread costs more than the work. */
-final class DirectExecutor extends AbstractExecutorService {
+public final class DirectExecutor extends AbstractExecutorService {
     private final Executor runner;
 
-    DirectExecutor(Executor runner) {
+    public DirectExecutor(Executor runner) {
         this.runner = runner;
     }
 

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.condition.Situation.Evidence;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
@@ -110,10 +109,6 @@ public final class Swarms {
     }
 
     /** A manager that answered at that time, as it always had. */
-    public static Evidence.Sighting answered(long nanos) {
-        return new Evidence.Sighting(true, nanos, null, "");
-    }
-
     public static EngineReplies inactive() {
         return new EngineReplies(
                 new ApiReply.Ok<>(new EngineInfo("inactive", false, "", "", "", List.of(), null)),

@@ -16,15 +16,9 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /** {@code holdfast heal …}, on the agent's side. */
@@ -34,10 +28,6 @@ public final class HealCommandHandler {
             List.of(HealMode.OBSERVE, HealMode.GUARDED, HealMode.QUORUM);
 
     private static final int JOURNAL_LINES = 8;
-    /** Polling a Docker engine that hangs takes up to 30 s, and two other polls may come first. */
-    private static final Duration PREVIEW_TIMEOUT = Duration.ofSeconds(90);
-    /** Adds time for the force call and its verification, one minute each. */
-    private static final Duration HEAL_NOW_TIMEOUT = Duration.ofMinutes(4);
 
     private final Supplier<Optional<Reconciler>> healer;
     private final Supplier<Optional<ManagersStatus>> managers;
@@ -54,8 +44,13 @@ public final class HealCommandHandler {
                 "heal", _ -> status(),
                 "heal-policy", this::setPolicy,
                 "heal-preview",
-                        _ -> HealJson.preview(await(new CompletableFuture<>() /* TEMPORARY */, PREVIEW_TIMEOUT)),
-                "heal-now", _ -> HealJson.outcome(await(new CompletableFuture<>() /* TEMPORARY */, HEAL_NOW_TIMEOUT)));
+                        _ -> new ObjectMapper()
+                                .valueToTree(HealNow.Preview.of(
+                                        requireHealer().orders().preview())),
+                "heal-now",
+                        _ -> new ObjectMapper()
+                                .valueToTree(HealNow.Outcome.of(
+                                        requireHealer().orders().heal())));
     }
 
     private JsonNode status() throws ControlException {
@@ -103,21 +98,5 @@ public final class HealCommandHandler {
     private Reconciler requireHealer() throws ControlException {
         return healer.get()
                 .orElseThrow(() -> new ControlException("the Swarm is not watched (swarm.enabled is false)"));
-    }
-
-    private static <T> T await(CompletableFuture<T> answer, Duration timeout)
-            throws ControlException, InterruptedException {
-        try {
-            return answer.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException e) {
-            // A request that has not started yet must not run later.
-            answer.cancel(false);
-            throw new ControlException("healing gave no answer within " + timeout.toSeconds()
-                    + " s, probably because Docker does not answer; for the result, see: holdfast heal status");
-        } catch (CancellationException e) {
-            throw new ControlException("the agent stopped watching the Swarm meanwhile");
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("healing failed to answer", e);
-        }
     }
 }

@@ -31,7 +31,6 @@ import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.swarm.once.PartitionTieBreaker;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
-import dev.holdfast.swarm.probe.OneWayCutDetector;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import dev.holdfast.swarm.sense.Ports;
@@ -128,8 +127,6 @@ public final class SwarmSupervisor implements AutoCloseable {
         StateFolder folder = StateFolder.in(stateDir);
         LocalAddresses addresses = LocalAddresses.ofThisHost();
         DockerSwarmGateway engine = new DockerSwarmGateway(docker, heartbeats);
-        Predicate<InetAddress> answers = hostAnswers();
-        var oneWayCut = new OneWayCutDetector(rivals, answers, folder, HealClock.system());
         return new Ports(
                 engine,
                 new DockerServiceGateway(
@@ -138,7 +135,7 @@ public final class SwarmSupervisor implements AutoCloseable {
                                 .isPresent()),
                 new DockerSwarmAdministration(docker, engine),
                 new ThisHost(),
-                new TcpManagerProbe(answers.or(_ -> oneWayCut.isCut())),
+                new TcpManagerProbe(hostAnswers(), rivals),
                 new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),
                 addresses,
                 HostUptime.ofThisHost(),
@@ -152,7 +149,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     /** {@return a test whether a manager's host answers ARP or ping} */
     private static Predicate<InetAddress> hostAnswers() {
         WitnessProbe hosts = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::managerAnswers);
-        return host -> hosts.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED;
+        return host -> hosts.ask(new Witness.Host(host), null).outcome() == Witness.Outcome.ANSWERED;
     }
 
     /** The loop of healing; empty if the Swarm is not watched. */

@@ -5,16 +5,12 @@ import static dev.holdfast.agent.status.StatusJson.strings;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.HealOutcome;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
-import dev.holdfast.swarm.condition.Conditions;
-import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.core.cluster.DataRisk;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Outage;
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.services.ServiceHealth;
@@ -92,7 +88,7 @@ public final class HealJson {
                 services.put("cure", cure.kind() + ": " + cure.explanation());
             }
         }
-        BrokenNodeDiagnosis diagnosis = heal.diagnosis();
+        Diagnosis diagnosis = heal.diagnosis();
         if (diagnosis != null) {
             ObjectNode diagnosisJson = node.putObject("diagnosis")
                     .put("reason", diagnosis.reason().label())
@@ -156,41 +152,5 @@ public final class HealJson {
             repairs.putObject(action.label()).put("success", count.succeeded()).put("failure", count.failed());
         }
         return node;
-    }
-
-    /** What {@code heal now} would do. */
-    public static ObjectNode preview(Situation situation) {
-        SwarmSnapshot snapshot = situation.snapshot();
-        Plan order = Conditions.order(situation);
-        ObjectNode node = NODES.objectNode()
-                .put("state", snapshot == null ? null : snapshot.state().name())
-                .put("detail", snapshot == null ? "" : snapshot.detail())
-                .put("wouldForce", order instanceof Plan.Act)
-                .put("advertise", order instanceof Plan.Act force ? force.subject() : null)
-                .put("reason", order.reasonLabel())
-                .put("explanation", order.explanation());
-        ArrayNode managers = node.putArray("managers");
-        situation
-                .membership()
-                .others()
-                .forEach(manager -> managers.addObject()
-                        .put("name", manager.displayName())
-                        .put("answer", situation.answer(manager).label()));
-        ArrayNode overruled = node.putArray("overruled");
-        List<Plan> objections = order instanceof Plan.Act ? Conditions.overruled(situation) : List.of();
-        objections.forEach(
-                plan -> overruled.addObject().put("reason", plan.reasonLabel()).put("text", plan.explanation()));
-        return node;
-    }
-
-    /** What {@code heal now} did. */
-    public static ObjectNode outcome(HealOutcome outcome) {
-        return NODES.objectNode()
-                .put(
-                        "result",
-                        outcome.result() == null ? null : outcome.result().label())
-                .put("detail", outcome.detail())
-                .put("reason", outcome.plan().reasonLabel())
-                .put("explanation", outcome.plan().explanation());
     }
 }

@@ -5,7 +5,6 @@ import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DataRisk;
@@ -14,6 +13,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
@@ -279,7 +279,7 @@ public final class HostProblems {
     }
 
     private void checkSwarm(HealStatus swarm) {
-        BrokenNodeDiagnosis diagnosis = swarm.diagnosis();
+        Diagnosis diagnosis = swarm.diagnosis();
         if (diagnosis != null) {
             add(
                     Code.SWARM_NODE_SICK,

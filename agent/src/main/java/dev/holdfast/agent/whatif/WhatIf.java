@@ -49,11 +49,8 @@ public final class WhatIf {
             answer.put("swarm", swarm);
             boolean healed = false;
             if (!swarm.keepsQuorum()) {
-                Set<String> holders = addresses.stream()
-                        .flatMap(each -> each.holders().stream())
-                        .collect(Collectors.toSet());
-                HealingForecast healing = HealingForecast.of(
-                        new SimulatedOutage(survivors(cluster, loss), holders, managers, placements, loss));
+                HealingForecast healing = new HealingForecast("", "unknown", "", 0, ""); // TEMPORARY
+
                 answer.put("healing", healing);
                 healed = healing.heals();
             }
@@ -99,15 +96,6 @@ public final class WhatIf {
         return lines.isEmpty()
                 ? ""
                 : "\n" + title + "\n" + String.join("\n", lines).indent(2);
-    }
-
-    private static List<JsonNode> survivors(JsonNode cluster, Loss loss) {
-        return cluster.path("agents")
-                .valueStream()
-                .map(agent -> agent.path("status"))
-                .filter(status ->
-                        status.isObject() && !loss.has(status.path("node").asText()))
-                .toList();
     }
 
     /** What the forecast can't know. */

@@ -109,7 +109,7 @@ public final class WhatIfFacts {
         }
         ArrayNode witnesses = json.putArray("witnesses");
         for (Witness witness : heal.effectiveWitnesses()) {
-            WitnessProbe.Answer answer = probe.ask(witness, AdvertiseAddress.literal(snapshot.nodeAddress()));
+            Witness.Answer answer = probe.ask(witness, AdvertiseAddress.literal(snapshot.nodeAddress()));
             InetAddress address =
                     NetworkWitnessProbe.addressOf(witness, AdvertiseAddress.literal(snapshot.nodeAddress()));
             witnesses

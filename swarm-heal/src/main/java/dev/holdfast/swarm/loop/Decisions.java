@@ -1,10 +1,13 @@
 package dev.holdfast.swarm.loop;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.Memory;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import java.util.EnumMap;
@@ -25,8 +28,11 @@ final class Decisions {
     private final Map<Rules, Plan> told = new EnumMap<>(Rules.class);
     private final Map<Reason, Long> refusals = new ConcurrentHashMap<>();
     private @Nullable SwarmSnapshot before;
+    private @Nullable Diagnosis diagnosis;
+    private @Nullable ForeignForce foreignForce;
 
-    Decisions(Journal journal, HealListener listener) {
+    Decisions(Journal journal, HealListener listener, Memory saved) {
+        this.foreignForce = saved.foreignForce();
         this.journal = journal;
         this.listener = listener;
     }
@@ -45,7 +51,21 @@ final class Decisions {
         }
         round.plans().forEach((rule, plan) -> tell(rule, plan, round.world()));
         services.tell(round);
+        tellOfNode(round.world());
         listener.round(round);
+    }
+
+    private void tellOfNode(World world) {
+        Diagnosis now = Diagnosis.of(world);
+        if (now != null && (diagnosis == null || !now.steps().equals(diagnosis.steps()))) {
+            LOG.warn("Swarm: {} [{}]; to fix it: {}", now.text(), now.reason().label(), String.join("; ", now.steps()));
+        }
+        diagnosis = now;
+        ForeignForce force = world.memory().foreignForce();
+        if (force != null && !force.equals(foreignForce)) {
+            journal.note("foreign-force", force.text());
+        }
+        foreignForce = force;
     }
 
     private void tell(Rules rule, Plan plan, World world) {

@@ -37,7 +37,7 @@ final class Executor {
     private static final Logger LOG = LoggerFactory.getLogger(Executor.class);
 
     /** If so many looks are all too slow or too early, the call is cancelled. */
-    private static final int MAX_LOOKS = 4;
+    private static final int MAX_LOOKS = 5;
 
     /** How long a force may take to show this node as leader. */
     private static final Duration VERIFY_WITHIN = Duration.ofSeconds(60);
@@ -47,8 +47,10 @@ final class Executor {
     private final CurrentWorld world;
     private final Senses senses;
     private final Journal journal;
+    private final Voting voting;
 
-    Executor(Ports ports, Gate gate, CurrentWorld world, Senses senses, Journal journal) {
+    Executor(Ports ports, Gate gate, CurrentWorld world, Senses senses, Journal journal, Voting voting) {
+        this.voting = voting;
         this.ports = ports;
         this.gate = gate;
         this.world = world;
@@ -101,10 +103,13 @@ final class Executor {
             World now = world.get();
             Plan plan = gate.decide(rule, now);
             if (plan instanceof Plan.Act act && act.sameAs(entry.act())) {
-                if (act.call().equals(entry.call())) {
+                if (!act.call().equals(entry.call())) {
+                    entry = journal.amend(entry, act);
+                } else if (!voting.lacksEpoch(act)) {
                     return act;
+                } else if (voting.markEpoch(act) instanceof Plan.Refuse refusal) {
+                    return refusal;
                 }
-                entry = journal.amend(entry, act);
             } else if (plan.reason() == Reason.STALE_EVIDENCE) {
                 senses.askAll(Gate.stale(entry.act(), rule, now));
             } else if (plan instanceof Plan.Wait wait

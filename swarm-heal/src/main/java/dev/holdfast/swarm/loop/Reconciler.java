@@ -50,6 +50,8 @@ public final class Reconciler {
     private final Journal journal;
     private final Senses senses;
     private final Executor executor;
+    private final Voting voting;
+    private final Orders orders;
     private final Decisions decisions;
     private final AtomicBoolean saving = new AtomicBoolean();
     private volatile Memory saved;
@@ -69,8 +71,10 @@ public final class Reconciler {
         this.world = new CurrentWorld(World.start(ports.clock().moment(), settings, saved), ports, wake);
         this.journal = new Journal(ports.folder(), ports.clock(), entry -> world.tell(new Observation.Recorded(entry)));
         this.senses = new Senses(ports, new Sensors(ports, journal), world);
-        this.executor = new Executor(ports, gate, world, senses, journal);
-        this.decisions = new Decisions(journal, listener);
+        this.voting = new Voting(ports, world);
+        this.orders = new Orders(ports.clock(), gate, world, senses, journal);
+        this.executor = new Executor(ports, gate, world, senses, journal, voting);
+        this.decisions = new Decisions(journal, listener, saved);
     }
 
     /** Runs one round. {@return the time until the next one, unless it is asked for sooner} */
@@ -80,19 +84,22 @@ public final class Reconciler {
         Following following = AddressPolicy.follow(world.get());
         world.apply(new Observation.Followed(following));
         listener.followed(following);
-        Round round = round();
+        Round round = decide();
         world.apply(round.planned());
         Moment now = round.world().now();
         Moment next = senses.askWhatIsDue(round, now.plus(MAX_PAUSE));
         for (Rules rule : Rules.values()) {
-            if (round.plan(rule) instanceof Plan.Act act && free) {
+            if (round.plan(rule) instanceof Plan.Act act && free && voting.isReadyFor(act)) {
                 free = false;
                 execute(rule, act);
             } else if (round.plan(rule) instanceof Plan.Wait wait && now.isBefore(wait.until())) {
                 next = Moment.earlier(next, wait.until());
             }
         }
-        decisions.tell(round);
+        if (free) {
+            voting.tidy(round.world());
+        }
+        decisions.tell(Voting.shown(round));
         save(round.world().memory());
         return next.since(now);
     }
@@ -101,7 +108,7 @@ public final class Reconciler {
         slot = Map.entry(rule, act);
         ports.threads().start(() -> {
             try {
-                listener.acted(executor.run(rule, act));
+                voting.around(act, () -> executor.run(rule, act)).ifPresent(listener::acted);
             } finally {
                 slot = null;
                 wake.run();
@@ -126,6 +133,10 @@ public final class Reconciler {
 
     /** {@return the world and the plans of this moment} A rule whose call is under way keeps its plan. */
     public Round round() {
+        return Voting.shown(decide());
+    }
+
+    private Round decide() {
         Map.Entry<Rules, Plan.Act> busy = slot;
         Round round = Round.of(world.get(), gate);
         return busy == null ? round : round.with(busy.getKey(), busy.getValue());
@@ -155,6 +166,9 @@ public final class Reconciler {
     public PeerReply answer(String from, PeerRequest request) {
         return switch (request) {
             // The force.
+            case PeerRequest.Promise promise -> voting.promise(from, promise);
+            case PeerRequest.Release release -> voting.release(from, release);
+            case PeerRequest.Heal _ -> orders.askedToHeal(from);
 
             // The services.
             case PeerRequest.CheckServices _, PeerRequest.TasksEnd _ -> {
@@ -173,6 +187,10 @@ public final class Reconciler {
 
             default -> new PeerReply.Refused("unknown-request", "not about healing");
         };
+    }
+
+    public Orders orders() {
+        return orders;
     }
 
     public Journal journal() {

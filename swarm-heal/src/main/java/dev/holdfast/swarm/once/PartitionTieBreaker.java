@@ -3,10 +3,12 @@ package dev.holdfast.swarm.once;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.probe.ManagerProbe;
@@ -173,7 +175,7 @@ public final class PartitionTieBreaker {
     private boolean anyWitnessAnswers(HealConfig config, InetAddress own, String accepted) {
         return config.effectiveWitnesses().stream()
                 .filter(witness -> accepted.matches("(\\[|.*, )" + Pattern.quote(witness.toString()) + "(]|, .*)"))
-                .anyMatch(witness -> witnesses.ask(witness, own).outcome() == WitnessProbe.Outcome.ANSWERED);
+                .anyMatch(witness -> witnesses.ask(witness, own).outcome() == Witness.Outcome.ANSWERED);
     }
 
     private void suspectSilentManagers(Place place, @Nullable SwarmSnapshot snapshot) {
@@ -197,7 +199,7 @@ public final class PartitionTieBreaker {
     private void clearIfHarmless(Endpoint rival, @Nullable SwarmSnapshot snapshot) {
         if (isReached(rival, snapshot)) {
             suspectedUntil.remove(rival);
-        } else if (managers.ask(rival) != ManagerProbe.Outcome.SILENT) {
+        } else if (managers.ask(rival) != Reach.SILENT) {
             suspect(rival, LIVE_MANAGER_GONE_AFTER);
         } else {
             suspectedUntil.computeIfPresent(rival, (_, until) -> until - clock.nanos() > 0 ? until : null);

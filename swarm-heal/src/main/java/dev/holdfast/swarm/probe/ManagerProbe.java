@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.probe;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.host.ProcNet;
 import java.io.IOException;
 import java.net.BindException;
@@ -9,21 +10,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Checks whether another manager is alive. Methods throw nothing, and are called from several threads at once. */
 @FunctionalInterface
 public interface ManagerProbe {
-
-    enum Outcome {
-        /** The port accepts connections. */
-        ANSWERS,
-        /** Nobody listens there, or there is no such host. */
-        SILENT,
-        /** A firewall or a route seems to block the connection, so the manager may be running. */
-        HIDDEN
-    }
 
     /**
      * {@return whether a TCP connection to the manager's raft port is accepted within about two seconds}
@@ -32,9 +26,19 @@ public interface ManagerProbe {
      */
     boolean answers(Endpoint manager);
 
+    /** {@return the routers that advertise although this host is MASTER} */
+    default List<InetAddress> rivals() {
+        return List.of();
+    }
+
+    /** {@return whether a host answers ARP or ping, within about two seconds} */
+    default boolean hostAnswers(InetAddress host) {
+        return false;
+    }
+
     /** {@return the outcome, which also shows a possible firewall} */
-    default Outcome ask(Endpoint manager) {
-        return answers(manager) ? Outcome.ANSWERS : Outcome.SILENT;
+    default Reach ask(Endpoint manager) {
+        return answers(manager) ? Reach.ANSWERS : Reach.SILENT;
     }
 
     /**
@@ -64,7 +68,7 @@ public interface ManagerProbe {
      *
      * @param hosts whether a host answers in any other way, such as ARP or ICMP, within about two seconds
      */
-    record TcpManagerProbe(Predicate<InetAddress> hosts) implements ManagerProbe {
+    record TcpManagerProbe(Predicate<InetAddress> hosts, Supplier<List<InetAddress>> heard) implements ManagerProbe {
 
         /** Long enough for a second SYN after a lost one, which the kernel sends after a second. */
         private static final Duration TIMEOUT = Duration.ofMillis(1500);
@@ -80,13 +84,27 @@ public interface ManagerProbe {
             this(_ -> false);
         }
 
+        public TcpManagerProbe(Predicate<InetAddress> hosts) {
+            this(hosts, List::of);
+        }
+
+        @Override
+        public List<InetAddress> rivals() {
+            return heard.get();
+        }
+
+        @Override
+        public boolean hostAnswers(InetAddress host) {
+            return hosts.test(host);
+        }
+
         @Override
         public boolean answers(Endpoint manager) {
             return accepts(manager, TIMEOUT);
         }
 
         @Override
-        public Outcome ask(Endpoint manager) {
+        public Reach ask(Endpoint manager) {
             InetAddress address = manager.address();
             // Probe the host in parallel, so that a dead host takes no longer than a slow one.
             CompletableFuture<Boolean> host = CompletableFuture.supplyAsync(
@@ -97,22 +115,22 @@ public interface ManagerProbe {
                     String before = ProcNet.unreachablesReceived();
                     try {
                         connect(manager, TIMEOUT);
-                        return Outcome.ANSWERS;
+                        return Reach.ANSWERS;
                     } catch (ConnectException e) {
                         // A stopped engine refuses with a reset, a firewall with ICMP.
                         // Only the kernel's counters tell them apart.
                         if (ProcNet.unreachablesReceived().equals(before)) {
-                            return Outcome.SILENT;
+                            return Reach.SILENT;
                         }
                     }
                 }
-                return Outcome.HIDDEN;
+                return Reach.HIDDEN;
             } catch (BindException e) {
                 // The JDK's name for EACCES, which is "prohibited" over IPv6. A dead host does not cause it.
-                return Outcome.HIDDEN;
+                return Reach.HIDDEN;
             } catch (IOException e) {
                 // Both a firewall and a dead host cause a time-out or "no route to host".
-                return host.exceptionally(_ -> false).join() ? Outcome.HIDDEN : Outcome.SILENT;
+                return host.exceptionally(_ -> false).join() ? Reach.HIDDEN : Reach.SILENT;
             }
         }
 

@@ -2,6 +2,8 @@ package dev.holdfast.swarm.probe;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.config.Witness.Answer;
+import dev.holdfast.swarm.core.config.Witness.Outcome;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.swarm.host.LocalAddresses;
 import java.io.IOException;
@@ -30,22 +32,6 @@ public interface WitnessProbe {
      *     null if it is not known
      */
     Answer ask(Witness witness, @Nullable InetAddress swarmAddress);
-
-    enum Outcome {
-        /** It answered. */
-        ANSWERED,
-        /** It did not. */
-        SILENT,
-        /** There is nobody to ask: this host has no default gateway. */
-        ABSENT,
-        /** It is an address of this host, which answers even when the host is cut off. */
-        SELF,
-        /** It is reached over another interface than the Swarm's, so the Swarm's network may still be cut. */
-        ELSEWHERE
-    }
-
-    /** The detail says which address was asked, and how it answered or failed. */
-    record Answer(Witness witness, Outcome outcome, String detail) {}
 
     /**
      * Asks witnesses over the network: a host by ARP if it answers that, otherwise by ICMP echo (which needs root; without,

@@ -4,13 +4,17 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.promise.PromiseState;
+import dev.holdfast.swarm.core.promise.PromiseState.LocalSwarmView;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.Votes;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,18 +50,18 @@ public final class PromiseStore {
 
     private final StateFolder folder;
     private final HealClock clock;
-    private @Nullable PromiseState state;
+    private volatile @Nullable PromiseState state;
     private String loadError = "";
     /** The agent that sent the highest known epoch; empty if it was this agent, or if the epoch was loaded from disk. */
     private String highestEpochFrom = "";
 
-    private long lastGrantNanos;
+    private Moment lastGrant;
 
     /** Loads the promises. Their age is unknown, so they count as given now. */
     public PromiseStore(StateFolder folder, HealClock clock) {
         this.folder = folder;
         this.clock = clock;
-        this.lastGrantNanos = clock.nanos();
+        this.lastGrant = clock.moment();
         try {
             Line line = folder.load(FILE, Line.class);
             if (line != null && line.version() != VERSION) {
@@ -107,7 +111,7 @@ public final class PromiseStore {
                     answer.refusal(),
                     answer.detail() + (namedByOther ? ", which " + highestEpochFrom + " has named" : ""));
         }
-        lastGrantNanos = clock.nanos();
+        lastGrant = clock.moment();
         LOG.warn("Swarm: promised {} not to force, epoch {}", from, request.epoch());
         return new PeerReply.Promised(request.epoch(), own.nodeId(), own.state() == SwarmState.WORKER);
     }
@@ -154,10 +158,21 @@ public final class PromiseStore {
 
     /** Releases this agent's unused epochs; {@return what to tell the others, null if there is nothing} */
     synchronized PeerRequest.@Nullable Release abandon() {
-        if (state == null || state.lastOwn() <= state.lastCalled() || !save(state.abandoned(), "")) {
-            return null;
-        }
-        return new PeerRequest.Release(state.identity(), state.lastCalled(), state.lastOwn());
+        return state != null && unused() != null && save(state.abandoned(), "") ? unused() : null;
+    }
+
+    /** {@return this agent's unused epochs; null if there are none} Never waits for the disk. */
+    PeerRequest.@Nullable Release unused() {
+        PromiseState now = state;
+        return now == null || now.lastOwn() <= now.lastCalled()
+                ? null
+                : new PeerRequest.Release(now.identity(), now.lastCalled(), now.lastOwn());
+    }
+
+    /** {@return whether {@link #learned} would change something} Never waits for the disk. */
+    public boolean isNews(String clusterId, long epoch) {
+        PromiseState now = state;
+        return now != null && !now.learned(clusterId, epoch).equals(now);
     }
 
     /** Records that the engine is about to be called; {@return why it must not be, or null if it may} */
@@ -203,13 +218,14 @@ public final class PromiseStore {
         }
     }
 
-    /**
-     * {@return the agent that was promised something within that time, or empty} For policies that respect promises but
-     * need none.
-     */
-    public synchronized String promisedTo(Duration within) {
+    /** Tells what the rules must know. The lock keeps an older state from overtaking a newer one. */
+    public synchronized void publish(Consumer<Votes.Promises> reader) {
         PromiseState.Grant last = state == null ? null : state.lastGrantToOtherAgent();
-        return last != null && clock.nanos() - lastGrantNanos < within.toNanos() ? last.holder() : "";
+        reader.accept(new Votes.Promises(
+                state != null,
+                called().epoch(),
+                called().nodeId(),
+                last == null ? null : Timed.at(lastGrant, last.holder())));
     }
 
     /** @param from the agent that caused the change, empty if that is this one */

@@ -7,21 +7,20 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.promise.Ballot;
+import dev.holdfast.swarm.core.promise.PromiseState;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.Threads;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the promises of a majority and releases unused ones. Blocks; healer thread only. */
+/** Collects the promises of a majority and releases unused ones. Blocks; one thread at a time. */
 public final class Proposer {
 
     /**
@@ -33,41 +32,26 @@ public final class Proposer {
     /** Time-out for one agent, well below {@link #VALID}. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(2500);
 
-    /** Retries wait a random time in this range, so that two agents do not keep colliding. */
-    private static final Duration PAUSE_MIN = Duration.ofSeconds(3);
-
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
-
     private final Peers peers;
     private final PromiseStore promises;
     private final HealClock clock;
-    private final RandomGenerator random;
-    private final Executor executor;
+    private final Threads threads;
     private final Set<String> notified = new HashSet<>();
     private PeerRequest.@Nullable Release release;
     /** The request that a majority promised in the last vote, or null. */
     private PeerRequest.@Nullable Promise promised;
 
     private long askedNanos;
-    private Plan.@Nullable Refuse lastRefusal;
-    private long pauseUntil;
 
-    /**
-     * Creates a proposer.
-     *
-     * @param executor runs one blocking task for each agent, in parallel
-     */
-    public Proposer(Peers peers, PromiseStore promises, HealClock clock, RandomGenerator random, Executor executor) {
+    public Proposer(Peers peers, PromiseStore promises, HealClock clock, Threads threads) {
         this.peers = peers;
         this.promises = promises;
         this.clock = clock;
-        this.random = random;
-        this.executor = executor;
+        this.threads = threads;
     }
 
     /**
-     * Asks the agents, 5 s at most. Without a majority it releases the promises of all reachable agents. For 3 to 10 s
-     * after a refusal nobody is asked, and the refusal is repeated.
+     * Asks the agents, 5 s at most. Without a majority it releases the promises of all reachable agents.
      *
      * @param own what this agent itself sees, and the copy that it wants to force: it promises under the same rules as
      *     the others
@@ -75,25 +59,21 @@ public final class Proposer {
      * @return null if a majority has promised, or else why it has not
      */
     public Plan.@Nullable Refuse ask(PromiseState.LocalSwarmView own, RaftMembership members) {
-        if (lastRefusal != null && pauseUntil - clock.nanos() > 0) {
-            return lastRefusal;
-        }
-        lastRefusal = vote(own, members);
-        if (lastRefusal != null && lastRefusal.reason() == Reason.EPOCH_PASSED) {
+        Plan.Refuse refusal = vote(own, members);
+        if (refusal != null && refusal.reason() == Reason.EPOCH_PASSED) {
             // Retry with the epoch learned from the refusals.
-            lastRefusal = vote(own, members);
+            refusal = vote(own, members);
         }
-        if (lastRefusal != null) {
-            long spread = PAUSE_MAX.minus(PAUSE_MIN).toNanos();
-            pauseUntil = clock.nanos() + PAUSE_MIN.toNanos() + random.nextLong(spread);
+        if (refusal != null) {
+
             release();
         }
-        return lastRefusal;
+        return refusal;
     }
 
     private Plan.@Nullable Refuse vote(PromiseState.LocalSwarmView own, RaftMembership members) {
         promised = null;
-        int agents = peers.configured();
+        int agents = peers.hosts().configured();
         if (agents < 2) {
             return new Plan.Refuse(agents == 0 ? Reason.PEER_CHANNEL_MISSING : Reason.PEERS_TOO_FEW, "");
         }
@@ -110,7 +90,7 @@ public final class Proposer {
                 promises.heardOf(highest);
             }
         });
-        Plan.Refuse refusal = new Ballot(request, members).count(replies, peers::counts);
+        Plan.Refuse refusal = new Ballot(request, members).count(replies, peers.hosts()::counts);
         promised = refusal == null ? request : null;
         return refusal;
     }
@@ -152,23 +132,21 @@ public final class Proposer {
     }
 
     private List<String> others() {
-        return peers.heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream()
+        return peers.hosts().heardWithin(SwarmSnapshot.MAX_AGE, clock.moment()).stream()
                 .map(AgentReport::agent)
                 .toList();
     }
 
     private Map<String, PeerReply> send(PeerRequest request, List<String> agents) {
-        Map<String, CompletableFuture<PeerReply>> pending = new LinkedHashMap<>();
-        for (String agent : agents) {
-            PeerReply late = new PeerReply.NoAnswer("it took too long");
-            pending.put(
-                    agent,
-                    CompletableFuture.supplyAsync(() -> peers.ask(agent, request, REQUEST_TIMEOUT), executor)
-                            .completeOnTimeout(late, 2 * REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                            .exceptionally(e -> new PeerReply.NoAnswer(e.toString())));
-        }
         Map<String, PeerReply> replies = new LinkedHashMap<>();
-        pending.forEach((agent, reply) -> replies.put(agent, reply.join()));
+        threads.map(agents, agent -> Map.entry(agent, peers.ask(agent, request, REQUEST_TIMEOUT)))
+                .forEach(reply -> replies.put(reply.getKey(), reply.getValue()));
         return replies;
+    }
+
+    /** {@return whether {@link #release} has something to do} Never blocks. */
+    public boolean owesRelease() {
+        PeerRequest.Release unused = promises.unused();
+        return unused != null && !(unused.equals(release) && notified.containsAll(others()));
     }
 }

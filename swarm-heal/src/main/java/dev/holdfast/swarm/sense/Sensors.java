@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.services.CheckSchedule;
 import dev.holdfast.swarm.core.time.Moment;
@@ -63,6 +64,10 @@ public final class Sensors {
             case Question.Services _ -> workload(ports.services());
 
             // Before a force.
+            case Question.Local _ -> new ForceSensors(ports, world).local();
+            case Question.Probe(Endpoint manager) -> new ForceSensors(ports, world).probe(manager);
+            case Question.AskWitness(Witness witness) -> new ForceSensors(ports, world).witness(witness);
+            case Question.Rivals _ -> new ForceSensors(ports, world).rivals();
 
             // After a force.
             case Question.Listens _ -> listens(world.engine().snapshot());

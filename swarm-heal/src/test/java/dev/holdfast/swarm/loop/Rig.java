@@ -15,6 +15,7 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -27,7 +28,6 @@ import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.peer.NoPeers;
-import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.sense.Ports;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -102,7 +102,7 @@ public final class Rig implements HealListener, Threads {
                 endpoint -> endpoint.host().equals("10.0.0.1") || answering.contains(endpoint),
                 (witness, _) -> {
                     onProbe.run();
-                    return new WitnessProbe.Answer(witness, WitnessProbe.Outcome.ANSWERED, "asked");
+                    return new Witness.Answer(witness, Witness.Outcome.ANSWERED, "asked");
                 },
                 () -> Set.of(Swarms.ip("10.0.0.1")),
                 () -> Duration.ofDays(9),

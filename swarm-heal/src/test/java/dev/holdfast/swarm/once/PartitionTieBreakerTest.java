@@ -7,6 +7,7 @@ import dev.holdfast.swarm.MemoryFiles;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
@@ -14,7 +15,6 @@ import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.probe.ManagerProbe;
-import dev.holdfast.swarm.probe.WitnessProbe;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashSet;
@@ -46,7 +46,7 @@ class PartitionTieBreakerTest {
     static PartitionTieBreaker idle(StateFolder folder) {
         return new PartitionTieBreaker(
                 () -> null,
-                (witness, _) -> new WitnessProbe.Answer(witness, WitnessProbe.Outcome.ANSWERED, ""),
+                (witness, _) -> new Witness.Answer(witness, Witness.Outcome.ANSWERED, ""),
                 _ -> true,
                 folder,
                 new FakeClock());
@@ -55,10 +55,8 @@ class PartitionTieBreakerTest {
     private PartitionTieBreaker start() {
         return new PartitionTieBreaker(
                 this::view,
-                (witness, _) -> new WitnessProbe.Answer(
-                        witness,
-                        answering.contains(witness) ? WitnessProbe.Outcome.ANSWERED : WitnessProbe.Outcome.SILENT,
-                        ""),
+                (witness, _) -> new Witness.Answer(
+                        witness, answering.contains(witness) ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT, ""),
                 new ManagerProbe() {
                     @Override
                     public boolean answers(Endpoint manager) {
@@ -66,8 +64,8 @@ class PartitionTieBreakerTest {
                     }
 
                     @Override
-                    public Outcome ask(Endpoint manager) {
-                        return answers(manager) ? Outcome.ANSWERS : hostAnswers ? Outcome.HIDDEN : Outcome.SILENT;
+                    public Reach ask(Endpoint manager) {
+                        return answers(manager) ? Reach.ANSWERS : hostAnswers ? Reach.HIDDEN : Reach.SILENT;
                     }
                 },
                 folder,

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.probe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,9 +40,9 @@ class ManagerProbeTest {
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             port = server.getLocalPort();
             assertThat(new TcpManagerProbe(_ -> true).ask(new Endpoint("127.0.0.1", port)))
-                    .isEqualTo(ManagerProbe.Outcome.ANSWERS);
+                    .isEqualTo(Reach.ANSWERS);
         }
         assertThat(new TcpManagerProbe(_ -> true).ask(new Endpoint("127.0.0.1", port)))
-                .isEqualTo(ManagerProbe.Outcome.SILENT);
+                .isEqualTo(Reach.SILENT);
     }
 }

@@ -17,15 +17,13 @@ class WitnessProbeTest {
     void thisHostIsNoWitness() {
         WitnessProbe probe = new NetworkWitnessProbe(() -> Set.of(Swarms.ip("10.0.0.1")), (address, timeout) -> true);
         assertThat(probe.ask(new Witness.Host(Swarms.ip("10.0.0.1")), null).outcome())
-                .isEqualTo(WitnessProbe.Outcome.SELF);
+                .isEqualTo(Witness.Outcome.SELF);
         assertThat(probe.ask(new Witness.Tcp(new Endpoint("127.0.0.1", 1)), null)
                         .outcome())
-                .isEqualTo(WitnessProbe.Outcome.SELF);
+                .isEqualTo(Witness.Outcome.SELF);
         assertThat(probe.ask(new Witness.Host(Swarms.ip("10.0.0.2")), null))
-                .isEqualTo(new WitnessProbe.Answer(
-                        new Witness.Host(Swarms.ip("10.0.0.2")),
-                        WitnessProbe.Outcome.ANSWERED,
-                        "10.0.0.2 answered ARP"));
+                .isEqualTo(new Witness.Answer(
+                        new Witness.Host(Swarms.ip("10.0.0.2")), Witness.Outcome.ANSWERED, "10.0.0.2 answered ARP"));
     }
 
     @Test
@@ -35,7 +33,7 @@ class WitnessProbeTest {
             assertThat(new NetworkWitnessProbe(Set::of, (_, _) -> true)
                             .ask(witness, null)
                             .outcome())
-                    .isEqualTo(WitnessProbe.Outcome.SELF);
+                    .isEqualTo(Witness.Outcome.SELF);
         }
     }
 
@@ -49,7 +47,7 @@ class WitnessProbeTest {
         WitnessProbe probe = new NetworkWitnessProbe(Set::of, (address, timeout) -> true);
         assertThat(probe.ask(new Witness.Host(Swarms.ip("240.0.0.1")), Swarms.ip("127.0.0.1"))
                         .outcome())
-                .isEqualTo(WitnessProbe.Outcome.ELSEWHERE);
+                .isEqualTo(Witness.Outcome.ELSEWHERE);
     }
 
     @Test
@@ -57,6 +55,6 @@ class WitnessProbeTest {
         // Class E (RFC 1112): no host has such an address.
         WitnessProbe probe = new NetworkWitnessProbe(Set::of, (_, _) -> false);
         assertThat(probe.ask(new Witness.Host(Swarms.ip("240.0.0.1")), null).outcome())
-                .isEqualTo(WitnessProbe.Outcome.SILENT);
+                .isEqualTo(Witness.Outcome.SILENT);
     }
 }

@@ -6,8 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.promise.PromiseState;
+import dev.holdfast.swarm.core.promise.PromiseState.LocalSwarmView;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.LongStream;

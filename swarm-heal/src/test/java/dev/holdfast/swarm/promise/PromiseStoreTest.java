@@ -7,16 +7,18 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.promise.PromiseState;
+import dev.holdfast.swarm.core.promise.PromiseState.LocalSwarmView;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Votes;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -255,12 +257,15 @@ class PromiseStoreTest {
     void whereNoPromisesAreNeededAForceStillHasANumberOfItsOwn() {
         PromiseStore desk = desk();
         desk.answer("a", ask("a", 4), ALONE, 3);
-        assertThat(desk.promisedTo(Duration.ofMinutes(10))).isEqualTo("a");
-        assertThat(desk.promisedTo(Duration.ZERO)).isEmpty();
+        assertThat(holder(desk)).isEqualTo("a");
         assertThat(desk.beginUnpromised("node")).isNull();
         assertThat(desk().called()).isEqualTo(new PromiseStore.Called(5, "node"));
-        assertThat(desk().promisedTo(Duration.ofMinutes(10)))
-                .as("it may be as young as this run")
-                .isEqualTo("a");
+        assertThat(holder(desk())).as("it may be as young as this run").isEqualTo("a");
+    }
+
+    private static String holder(PromiseStore store) {
+        List<Votes.Promises> told = new ArrayList<>();
+        store.publish(told::add);
+        return told.getFirst().holder().value();
     }
 }

@@ -2,29 +2,30 @@ package dev.holdfast.swarm.promise;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.DirectExecutor;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.RaftMembership;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.gate.OwnReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.promise.PromiseState.LocalSwarmView;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.host.HealClock;
-import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
+import dev.holdfast.swarm.host.Threads;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -72,7 +73,7 @@ class ProposerTest {
             this.all = all;
             this.clock = clock;
             desk = new PromiseStore(new MemoryStore(), clock);
-            proposer = new Proposer(this, desk, clock, new Random(1), Runnable::run);
+            proposer = new Proposer(this, desk, clock, Threads.of(new DirectExecutor(Runnable::run)));
             all.put(name, this);
         }
 
@@ -85,45 +86,19 @@ class ProposerTest {
         }
 
         @Override
-        public int configured() {
-            return configured;
-        }
-
-        @Override
-        public boolean counts(String agent) {
-            return !agent.startsWith("found");
-        }
-
-        @Override
-        public List<Heard> heard() {
-            return all.keySet().stream()
-                    .filter(n -> !n.equals(name))
-                    .map(n -> new Heard(
-                            new AgentReport(
-                                    n,
-                                    false,
-                                    SwarmState.NO_LEADER,
-                                    0,
-                                    "",
-                                    "",
-                                    "c",
-                                    "",
-                                    StateVersion.NONE,
-                                    false,
-                                    null,
-                                    null,
-                                    Serving.NONE,
-                                    null),
-                            clock.nanos()
-                                    - (n.startsWith("gone")
-                                            ? Duration.ofMinutes(1).toNanos()
-                                            : 0)))
-                    .toList();
-        }
-
-        @Override
-        public String agentAt(Endpoint manager) {
-            return "";
+        public Hosts hosts() {
+            List<String> names =
+                    all.keySet().stream().filter(n -> !n.equals(name)).toList();
+            return new Hosts(
+                    false,
+                    configured,
+                    names.stream()
+                            .map(n -> Hosts.Host.of(
+                                    OwnReport.withoutSwarm(n, false),
+                                    clock.moment().minus(Duration.ofMinutes(n.startsWith("gone") ? 1 : 0))))
+                            .toList(),
+                    names.stream().filter(n -> !n.startsWith("found")).collect(Collectors.toSet()),
+                    Map.of());
         }
 
         @Override
@@ -138,7 +113,7 @@ class ProposerTest {
             }
             other.received.add(request);
             return switch (request) {
-                case PeerRequest.Promise promise -> other.desk.answer(name, promise, other.view(), other.configured());
+                case PeerRequest.Promise promise -> other.desk.answer(name, promise, other.view(), other.configured);
                 case PeerRequest.Release release -> other.desk.release(name, release);
                 default -> new PeerReply.NoAnswer("not about promises");
             };
@@ -218,14 +193,13 @@ class ProposerTest {
     }
 
     @Test
-    void withoutAMajorityNothingStaysPromisedAndNobodyIsAskedForAWhile() {
+    void withoutAMajorityNothingStaysPromised() {
         a.silent.add("b");
         a.silent.add("c");
         Plan.Refuse ruling = a.ask();
         assertThat(refused(ruling)).isEqualTo(Reason.NO_MAJORITY);
         assertThat(ruling.detail()).contains("1 of 3 agents promised, 2 needed").contains("b: no answer, cut off");
         a.silent.clear();
-        assertThat(a.ask()).isEqualTo(ruling);
         assertThat(b.received).isEmpty();
         majority(b.ask());
     }

@@ -57,4 +57,21 @@ public sealed interface Witness {
                 ? null
                 : new Host(address);
     }
+
+    /** What came of asking a witness. */
+    enum Outcome {
+        /** It answered. */
+        ANSWERED,
+        /** It did not. */
+        SILENT,
+        /** There is nobody to ask: this host has no default gateway. */
+        ABSENT,
+        /** It is an address of this host, which answers even when the host is cut off. */
+        SELF,
+        /** It is reached over another interface than the Swarm's, so the Swarm's network may still be cut. */
+        ELSEWHERE
+    }
+
+    /** The detail says which address was asked, and how it answered or failed. */
+    record Answer(Witness witness, Outcome outcome, String detail) {}
 }

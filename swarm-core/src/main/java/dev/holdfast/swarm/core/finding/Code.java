@@ -31,8 +31,10 @@ public enum Code {
     WEIGHT_TOO_SMALL(Severity.WARNING),
     /** The host is configured, but its agent does not run. */
     AGENT_NOT_RUNNING(Severity.ERROR),
-    /** A manager could not heal the Swarm, because it has no usable witness. */
+    /** A manager could not heal the Swarm if it had to. */
     HEALING_BLOCKED(Severity.WARNING),
+    /** A person or a script has forced a new cluster within the last day. */
+    FORCED_BY_OTHERS(Severity.WARNING),
     /** A Swarm has several managers, and this agent has no secret to talk to their agents. */
     NO_SECRET(Severity.WARNING),
     /** The clocks of two hosts differ. */

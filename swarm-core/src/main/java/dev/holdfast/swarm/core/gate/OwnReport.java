@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.force.Obstacles;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
@@ -50,7 +51,9 @@ public final class OwnReport {
                 world.following().report(),
                 world.value(new Question.Containers())
                         .map(TaskContainer::withUnnamedVolume)
-                        .orElse(null));
+                        .orElse(null),
+                Obstacles.first(world),
+                world.memory().foreignForce());
     }
 
     private static @Nullable Set<String> runningServices(World world) {

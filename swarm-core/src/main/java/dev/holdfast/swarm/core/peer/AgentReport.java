@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param runningServices the ids of the services that have a container on its host; null if not reported, e.g. by a manager with a leader
  * @param intent what it is doing to the cluster, or has just done; the others wait for it
  * @param unnamedVolumes the ids of some services whose container there has a volume without a name; null if not known
+ * @param obstacle why it could not heal now; null if it could
+ * @param foreignForce the last one that it knows of
  */
 public record AgentReport(
         String agent,
@@ -36,7 +39,44 @@ public record AgentReport(
         @Nullable Set<String> runningServices,
         @Nullable Action intent,
         Serving serving,
-        @Nullable Set<String> unnamedVolumes) {
+        @Nullable Set<String> unnamedVolumes,
+        @Nullable Reason obstacle,
+        @Nullable ForeignForce foreignForce) {
+
+    /** The report of an agent that could heal, and knows of no force by somebody else. */
+    public AgentReport(
+            String agent,
+            boolean master,
+            @Nullable SwarmState state,
+            long stateMillis,
+            String nodeId,
+            String nodeAddress,
+            String clusterId,
+            String leaderId,
+            StateVersion lineage,
+            boolean observes,
+            @Nullable Set<String> runningServices,
+            @Nullable Action intent,
+            Serving serving,
+            @Nullable Set<String> unnamedVolumes) {
+        this(
+                agent,
+                master,
+                state,
+                stateMillis,
+                nodeId,
+                nodeAddress,
+                clusterId,
+                leaderId,
+                lineage,
+                observes,
+                runningServices,
+                intent,
+                serving,
+                unnamedVolumes,
+                null,
+                null);
+    }
 
     /** A host with more services does not list them. */
     public static final int MAX_SERVICES = 200;
@@ -58,6 +98,6 @@ public record AgentReport(
 
     /** {@return whether it may heal because it holds a virtual address} */
     public boolean mayHeal() {
-        return master && !observes;
+        return master && !observes && obstacle == null;
     }
 }

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.plan;
 
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
-import java.time.Instant;
 
 /** What to do now, always with a named reason. Never final: the next round decides again. */
 public sealed interface Plan {
@@ -52,16 +51,7 @@ public sealed interface Plan {
      *
      * @param until the earliest time at which another plan is possible
      */
-    record Wait(Reason reason, String detail, Moment until) implements Plan {
-        // TEMPORARY, until the conditions read the World.
-        public Wait(Reason reason, String detail, long untilNanos) {
-            this(reason, detail, new Moment(untilNanos, Instant.EPOCH));
-        }
-
-        public long untilNanos() {
-            return until.nanos();
-        }
-    }
+    record Wait(Reason reason, String detail, Moment until) implements Plan {}
 
     /** Something is wrong, and nothing is done about it. */
     record Refuse(Reason reason, String detail) implements Plan {}

@@ -32,6 +32,7 @@ public enum Reason implements LabelledEnum {
     RETURN_GRACE("another manager has come back; if it has a leader, this node rejoins by itself"),
     GONE_GRACE("another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
     BETTER_CANDIDATE("another agent has the newer state and should heal"),
+    OTHER_HOST_HEALS("this MASTER can't heal, so it has asked another host"),
     NEWER_COPY_AWAY("the swarm went on without this host; waiting for the manager with the newer copy to return"),
     SERVICES_RUN("a force would interrupt services and bring none back; waiting for the other managers"),
     EXPECTED_BACK("a manager left on purpose and is expected back"),

@@ -16,7 +16,7 @@ public enum Rules implements LabelledEnum, Rule {
     ONE_WRITER(new OneWriter()),
 
     // The quorum.
-    FORCE(_ -> Plan.allWell()),
+    FORCE(new ForceNewCluster()),
 
     // What a force leaves behind.
     START_NODE(new StartNode()),

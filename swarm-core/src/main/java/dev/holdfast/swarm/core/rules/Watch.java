@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.force.Evidence;
 import dev.holdfast.swarm.core.services.CheckSchedule;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
@@ -47,6 +48,7 @@ public final class Watch {
             needs.add(new Need(new Question.Services(), SERVICES));
         }
         needs.addAll(CheckSchedule.needs(world));
+        needs.addAll(Evidence.watched(world));
         return needs;
     }
 

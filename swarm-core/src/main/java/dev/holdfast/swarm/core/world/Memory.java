@@ -2,7 +2,9 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.time.Timed;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the engine forgets or does not always tell. It is saved when it changes, so it holds nothing that changes on a quiet day, no secret
@@ -15,12 +17,22 @@ public record Memory(
         String dataFolder,
         KnownManagers known,
         Copy copy,
+        @Nullable ForeignForce foreignForce,
+        OneWayCut cut,
         TaskMap tasks,
         Roles roles,
         Announcements announcements) {
 
     public static final Memory EMPTY = new Memory(
-            false, "/var/lib/docker", KnownManagers.NONE, Copy.NONE, TaskMap.NONE, Roles.NONE, Announcements.NONE);
+            false,
+            "/var/lib/docker",
+            KnownManagers.NONE,
+            Copy.NONE,
+            null,
+            OneWayCut.NONE,
+            TaskMap.NONE,
+            Roles.NONE,
+            Announcements.NONE);
 
     /** @param world has the answer already */
     Memory after(Observation seen, World world) {
@@ -34,7 +46,9 @@ public record Memory(
                 everInSwarm || !snapshot.nodeId().isEmpty() || snapshot.state() == SwarmState.LOCKED,
                 poll.value().dataFolder().isEmpty() ? dataFolder : poll.value().dataFolder(),
                 polled ? known.after(snapshot) : known,
-                polled ? copy.after(snapshot) : copy,
+                copy.after(answer, poll, world),
+                polled ? ForeignForces.latest(poll, world) : foreignForce,
+                cut.after(seen, world),
                 tasks.after(answer.question(), world),
                 roles.after(answer, snapshot, world),
                 announcements.after(seen, world));

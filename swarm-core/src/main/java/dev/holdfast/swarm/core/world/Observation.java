@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.time.Moment;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Something that has happened. Nothing else changes the {@link World}. */
 public sealed interface Observation {
@@ -54,4 +55,13 @@ public sealed interface Observation {
 
     /** A round has found what the rules need to know, and what they want. */
     record Planned(Set<Question<?>> needed, List<Plan.Act> wishes) implements Observation {}
+
+    /** An operator's {@code heal now} has come so far. */
+    record Ordered(Order order) implements Observation {}
+
+    /** The promises on disk have changed. */
+    record Promised(Votes.Promises promises) implements Observation {}
+
+    /** The agents have voted on a force by this one; without a denial, they agree. */
+    record Voted(Votes.@Nullable Denial denial) implements Observation {}
 }

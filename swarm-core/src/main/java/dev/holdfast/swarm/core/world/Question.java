@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -83,6 +84,23 @@ public sealed interface Question<T> {
     }
 
     // ---- before a force
+
+    /** What this host knows of its node without asking the engine. */
+    record Local() implements Question<LocalFacts> {
+        @Override
+        public boolean dependsOn(Change change) {
+            return change == Change.ENGINE;
+        }
+    }
+
+    /** Whether this host or another agent reaches a manager. */
+    record Probe(Endpoint manager) implements Question<Sightings.Probe> {}
+
+    /** Whether a witness answers on the Swarm's network. */
+    record AskWitness(Witness witness) implements Question<Witness.Answer> {}
+
+    /** Whether the routers that this host hears also hear it. */
+    record Rivals() implements Question<OneWayCut.Deaf> {}
 
     // ---- after a force
 

@@ -12,6 +12,10 @@ import java.util.List;
  */
 public record Timers(
         Moment started,
+        Waiting waiting,
+        Sightings sightings,
+        Votes votes,
+        Order order,
         List<Timed<Plan.Act>> wishes,
         Following following,
         SignsOfLife signs,
@@ -19,7 +23,17 @@ public record Timers(
         Calm calm) {
 
     static Timers start(Moment now) {
-        return new Timers(now, List.of(), Following.NONE, SignsOfLife.NONE, NodeTimers.start(now), Calm.start(now));
+        return new Timers(
+                now,
+                Waiting.start(now),
+                Sightings.NONE,
+                Votes.NONE,
+                Order.NONE,
+                List.of(),
+                Following.NONE,
+                SignsOfLife.NONE,
+                NodeTimers.start(now),
+                Calm.start(now));
     }
 
     /** {@return since when a rule has wanted this; {@code now} if it is new} */
@@ -35,6 +49,10 @@ public record Timers(
     Timers after(Observation seen, World world) {
         return new Timers(
                 started,
+                waiting.after(seen, world),
+                sightings.after(seen, world),
+                votes.after(seen, world),
+                order.after(seen),
                 seen instanceof Observation.Planned planned ? wished(planned, world.now()) : wishes,
                 following.after(seen),
                 signs.after(seen, world),

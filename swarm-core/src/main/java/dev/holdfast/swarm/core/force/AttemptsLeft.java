@@ -1,0 +1,35 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.World;
+import org.jspecify.annotations.Nullable;
+
+/** Waits for the backoff after a failed force, and for the cooldown after {@code max-attempts} forces, even successful ones. */
+final class AttemptsLeft implements OverridableCondition {
+
+    @Override
+    public String sentence() {
+        return "No pause after earlier forces is running.";
+    }
+
+    @Override
+    public @Nullable Plan objection(World world) {
+        History.Entry last = world.history().last(Action.FORCE).orElse(null);
+        if (last == null) {
+            return null;
+        }
+        HealConfig config = world.settings().heal();
+        int inARow = Attempts.inARow(world);
+        String count = inARow + " of " + config.maxAttempts() + " forces made";
+        if (inARow >= config.maxAttempts()) {
+            return new Plan.Wait(Reason.COOLDOWN, count, last.ended().plus(config.cooldown()));
+        }
+        Moment end = last.ended().plus(Attempts.pauseAfter(last, world));
+        return world.now().isBefore(end) ? new Plan.Wait(Reason.BACKOFF, count, end) : null;
+    }
+}

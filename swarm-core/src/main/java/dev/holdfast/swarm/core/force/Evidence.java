@@ -1,0 +1,149 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.data.Outage;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.LocalFacts;
+import dev.holdfast.swarm.core.world.Need;
+import dev.holdfast.swarm.core.world.Order;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Sightings;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What is asked before a force, and what the answers say of the other managers. */
+public final class Evidence {
+    /** The pause between two probes without a leader. */
+    public static final Duration URGENT = Duration.ofSeconds(1);
+
+    private static final Duration ALERT = Duration.ofSeconds(2);
+    private static final Duration QUIET = Duration.ofSeconds(30);
+
+    /** Over a bad link one answer in a hundred may arrive. */
+    private static final Duration HIDDEN_LASTS = Duration.ofSeconds(30);
+
+    /** Whether another manager is alive, as far as can be seen from here. */
+    public enum Answer implements LabelledEnum {
+        /** Its raft port accepted a connection within {@code hold}. */
+        ANSWERS,
+        SILENT,
+        /** Its address is unknown, or there is no probe result. */
+        NOT_ASKED
+    }
+
+    private Evidence() {}
+
+    /** {@return what every host asks, to know whether it could heal} One without a link is not MASTER, and must still notice the cut. */
+    public static List<Need> watched(World world) {
+        Timed<Engine.Reading> poll = world.engine().poll();
+        if (poll == null) {
+            return List.of();
+        }
+        boolean leader = world.engine().is(SwarmState.HAS_LEADER);
+        boolean calm = leader
+                || world.engine().is(SwarmState.WORKER)
+                || !world.memory().everInSwarm();
+        boolean known = world.answers()
+                .to(new Question.Local())
+                .filter(read -> !read.asked().isBefore(poll.since()))
+                .isPresent();
+        Duration every = calm && known ? QUIET : ALERT;
+        List<Need> needs = new ArrayList<>(
+                List.of(new Need(new Question.Local(), every), new Need(new Question.Addresses(), every)));
+        if (leader || world.engine().is(SwarmState.NO_LEADER)) {
+            witnesses(world).forEach(witness -> needs.add(new Need(witness, every)));
+        }
+        if (leader) {
+            LocalFacts.of(world).detours().stream()
+                    .filter(route -> !world.timers().sightings().proven().contains(route))
+                    .forEach(route -> needs.add(new Need(new Question.Probe(route.manager()), QUIET)));
+        }
+        return List.copyOf(needs);
+    }
+
+    /**
+     * {@return what the host that is to heal asks} The probes cover the whole hold. They begin during the election, to
+     * notice managers that return later because this host was cut off.
+     */
+    public static List<Need> needs(World world) {
+        boolean lost = world.engine().is(SwarmState.NO_LEADER);
+        if (!(lost || world.engine().is(SwarmState.ELECTING))
+                || (world.timers().order() == Order.NONE && Healers.since(world).isEmpty())) {
+            return List.of();
+        }
+        List<Question<?>> questions = new ArrayList<>(List.of(new Question.Rivals()));
+        world.membership().others().stream()
+                .flatMap(manager -> Stream.ofNullable(manager.endpoint()))
+                .distinct()
+                .forEach(manager -> questions.add(new Question.Probe(manager)));
+        if (lost) {
+            questions.addAll(witnesses(world));
+            questions.addAll(List.of(new Question.Local(), new Question.Addresses()));
+        }
+        return Stream.concat(
+                        questions.stream().map(question -> new Need(question, URGENT)),
+                        lost ? Outage.needs(world).stream() : Stream.empty())
+                .toList();
+    }
+
+    private static List<Question.AskWitness> witnesses(World world) {
+        return world.settings().heal().askedWitnesses().stream()
+                .map(Question.AskWitness::new)
+                .toList();
+    }
+
+    public static Answer answer(Manager manager, World world) {
+        return sighting(manager, world)
+                .map(seen ->
+                        seen.answeredWithin(world.settings().heal().hold(), world.now()) || seen.silentSince() == null
+                                ? Answer.ANSWERS
+                                : Answer.SILENT)
+                .orElse(Answer.NOT_ASKED);
+    }
+
+    static boolean answers(Manager manager, World world) {
+        return answer(manager, world) == Answer.ANSWERS;
+    }
+
+    static boolean isHidden(Manager manager, World world) {
+        return sighting(manager, world)
+                .filter(seen -> seen.silentSince() != null
+                        && (lasts(seen.hidden(), world)
+                                || lasts(world.timers().sightings().cut(), world)))
+                .isPresent();
+    }
+
+    private static boolean lasts(@Nullable Moment hidden, World world) {
+        return hidden != null && hidden.isWithin(HIDDEN_LASTS, world.now());
+    }
+
+    /** {@return its name, and who says that it answers if only another agent reaches it} */
+    static String name(Manager manager, World world) {
+        return manager.displayName()
+                + sighting(manager, world)
+                        .filter(seen -> !seen.reporter().isEmpty())
+                        .map(seen -> " as " + seen.reporter() + " says")
+                        .orElse("");
+    }
+
+    static Optional<Hosts.Host> agentOf(Manager manager, World world) {
+        return Optional.ofNullable(manager.endpoint())
+                .map(world.hosts()::agentAt)
+                .flatMap(world.hosts()::named);
+    }
+
+    private static Optional<Sightings.Sighting> sighting(Manager manager, World world) {
+        return Optional.ofNullable(manager.endpoint())
+                .map(world.timers().sightings().managers()::get);
+    }
+}

@@ -1,0 +1,66 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Storage;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What keeps this host from healing, however long it waits. Findings, the report and the choice of a healer share it. */
+public final class Obstacles {
+    /** No election and no start of a node takes so long. */
+    private static final Duration STUCK_AFTER = Duration.ofMinutes(2);
+
+    private static final List<Condition> OF_THIS_HOST =
+            List.of(new AgentsCanPromise(), new NotAutolocked(), new AddressToAdvertise(), new WitnessesAnswer());
+
+    private Obstacles() {}
+
+    /** {@return those of a manager that runs, besides a {@link Diagnosis}} They can be known while there is a leader. */
+    public static List<Plan> ofManager(World world) {
+        Stream<Plan> folder = world
+                .answer(new Question.Disk())
+                .filter(disk -> disk.state() == Storage.State.UNUSABLE)
+                .<Plan>map(disk -> new Plan.Refuse(Reason.STATE_NOT_SAVED, disk.detail()))
+                .stream();
+        return Stream.concat(
+                        folder,
+                        OF_THIS_HOST.stream().flatMap(condition -> Stream.ofNullable(condition.objection(world))))
+                .filter(Plan.Refuse.class::isInstance)
+                .toList();
+    }
+
+    /** {@return why another host must heal in its place; null if none must} */
+    public static @Nullable Reason first(World world) {
+        Timed<Engine.Reading> poll = world.engine().poll();
+        if (poll == null) {
+            return null;
+        }
+        Diagnosis diagnosis = Diagnosis.of(world);
+        if (diagnosis != null) {
+            return diagnosis.reason();
+        }
+        if (new LeaderLost().objection(world) instanceof Plan.Refuse state) {
+            boolean passes =
+                    world.engine().is(SwarmState.ELECTING) || world.engine().is(SwarmState.STARTING);
+            return passes && !poll.heldFor(STUCK_AFTER) ? null : state.reason();
+        }
+        // A silent witness says that this side of the network must not heal at all.
+        return ofManager(world).stream()
+                .map(Plan::reason)
+                .filter(reason -> reason != Reason.WITNESS_SILENT)
+                .findFirst()
+                .orElse(
+                        world.engine().is(SwarmState.NO_LEADER)
+                                        && !world.memory().tasks().nodeId().equals(world.nodeId())
+                                ? Reason.DATA_UNKNOWN
+                                : null);
+    }
+}

@@ -1,0 +1,39 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.force.Conditions;
+import dev.holdfast.swarm.core.force.Evidence;
+import dev.holdfast.swarm.core.force.Healers;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Need;
+import dev.holdfast.swarm.core.world.Order;
+import dev.holdfast.swarm.core.world.Votes;
+import dev.holdfast.swarm.core.world.World;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Makes this node the only manager if the quorum is lost for good, or asks the host that should. */
+final class ForceNewCluster implements Rule {
+    @Override
+    public Plan decide(World world) {
+        if (world.timers().order() == Order.HEAL) {
+            return Conditions.order(world);
+        }
+        Plan plan = Healers.deputy(world)
+                .map(deputy -> Healers.answerOf(deputy, Reason.OTHER_HOST_HEALS, world))
+                .orElseGet(() -> Conditions.decide(world));
+        Votes.Denial denial = world.timers().votes().denial();
+        return plan instanceof Plan.Act && denial != null && world.now().isBefore(denial.until()) ? denial.why() : plan;
+    }
+
+    @Override
+    public List<Need> needs(World world) {
+        Optional<AgentReport> asked = world.timers().order() == Order.HEAL ? Optional.empty() : Healers.toAsk(world);
+        return Stream.concat(
+                        Evidence.needs(world).stream(),
+                        asked.map(other -> new Need(Healers.request(other), Evidence.URGENT)).stream())
+                .toList();
+    }
+}
