@@ -4,84 +4,145 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
-/** A service has a local volume on the host that gets lost. */
+/** Services have local volumes, and the second of two managers is cut off. */
 @EndToEnd
 @Tag("swarm-matrix")
 @Tag("soak")
 class DataTest {
     private static final String ADVICE = "docker service update --constraint-add node.hostname==m2 db";
 
-    @ParameterizedTest(name = "pinned: {0}")
-    @ValueSource(booleans = {false, true})
-    void aForceNeedsTheServiceTiedToItsData(boolean pinned, Lab lab) throws Exception {
+    @Test
+    void aServiceWaitsForItsHostUntilAnOperatorGivesItsDataUp(Lab lab) throws Exception {
+        SwarmTrial.run("services have their volumes on the lost host", lab, Setup.of(2), trial -> {
+            Dockerd survivor = trial.manager(1);
+            AgentProcess agent = trial.agent(survivor);
+            create(trial, trial.manager(2), List.of("db", "tied", "cache"));
+            awaitStatus(agent, ADVICE);
+            awaitStatus(agent, "==m2 tied");
+            assertThat(agent.command("whatif", "--lose", "m2")).contains(ADVICE);
+            assertThat(agent.tryCommand("doctor").out()).contains(ADVICE);
+            survivor.docker(
+                    "service", "update", "-d", "--no-resolve-image", "--constraint-add", "node.hostname==m2", "tied");
+            Await.until(
+                    "the warning to end",
+                    SwarmTrial.RAFT,
+                    () -> !agent.status().toString().contains("==m2 tied"));
+
+            loseLeader(trial);
+            for (String name : List.of("db", "tied", "cache")) {
+                Await.until(
+                        name + " to wait for its host",
+                        SwarmTrial.REUNION,
+                        () -> survivor.dockerSucceeds("node", "ls")
+                                && survivor.docker("service", "ps", name).contains("Pending"));
+            }
+            assertThat(survivor.docker("volume", "ls", "-q")).isEmpty();
+            assertThat(spec(survivor, "tied")).doesNotContain("holdfast");
+
+            String command = "service update --constraint-rm node.hostname==m2 --label-add holdfast.abandon=m2 cache";
+            awaitStatus(agent, "docker " + command);
+            survivor.docker((command + " -d --no-resolve-image").split(" ", -1));
+            Await.until("cache to start", SwarmTrial.RAFT, () -> runs(survivor, "cache"));
+
+            trial.manager(2).host().link().mend();
+            trial.agent(trial.manager(2)).restart();
+            trial.cluster().awaitWhole(SwarmTrial.REUNION);
+            Await.until("db to run at home", SwarmTrial.RAFT, () -> runs(trial.manager(2), "db"));
+            Await.until(
+                    "its pin to go",
+                    SwarmTrial.REUNION,
+                    () -> spec(survivor, "db").matches("(?!.*(holdfast|==m2)).+"));
+            assertThat(spec(survivor, "tied")).contains("node.hostname==m2");
+            assertThat(survivor.docker("volume", "ls", "-q").lines()).containsExactly("cache");
+            assertThat(agent.status().toString()).doesNotContain("data-left-behind");
+
+            survivor.docker("node", "update", "--availability", "drain", "m2");
+            awaitStatus(agent, "The old volume is on m2");
+        });
+    }
+
+    @Test
+    void theSurvivorsServicesStayAlthoughAWorkerCouldTakeThem(Lab lab) throws Exception {
         SwarmTrial.run(
-                (pinned ? "a pinned service" : "a service") + " has its volume on the lost host",
+                "30 services have their volumes on the survivor",
                 lab,
-                Setup.of(2),
+                Setup.of(2).withWorkers(1),
                 trial -> {
                     Dockerd survivor = trial.manager(1);
-                    Dockerd home = trial.manager(2);
                     AgentProcess agent = trial.agent(survivor);
+                    Dockerd worker = trial.cluster().engines().getLast();
+                    List<String> names = IntStream.range(10, 40)
+                            .mapToObj(number -> "db" + number)
+                            .toList();
+                    create(trial, survivor, names);
                     Swarm.createWebService(
-                            survivor,
-                            "db",
-                            List.of("--mount", "src=db,dst=/data", "--constraint", "node.hostname==m2"));
-                    Await.until(
-                            "db to run",
-                            SwarmTrial.RAFT,
-                            () -> !home.docker("ps", "-q", "-f", "name=db").isBlank());
-                    survivor.docker(
-                            "service",
-                            "update",
-                            "-d",
-                            "--no-resolve-image",
-                            "--constraint-rm",
-                            "node.hostname==m2",
-                            "db");
-                    Await.until(
-                            "the warning",
-                            SwarmTrial.RAFT,
-                            () -> agent.status().toString().contains(ADVICE));
-                    assertThat(agent.command("whatif", "--lose", "m2"))
-                            .contains("[data-at-risk]", ADVICE, "holdfast heal now");
+                            survivor, "unnamed", List.of("--mount", "dst=/data", "--constraint", "node.hostname==m2"));
+                    awaitStatus(agent, "unnamed");
 
-                    if (pinned) {
-                        survivor.docker(
-                                "service",
-                                "update",
-                                "-d",
-                                "--no-resolve-image",
-                                "--constraint-add",
-                                "node.hostname==m2",
-                                "db");
-                        Await.until(
-                                "the warning to end",
-                                SwarmTrial.RAFT,
-                                () -> !agent.status().toString().contains("data-not-pinned"));
-                    }
-                    trial.agent(home).close();
-                    agent.terminate();
-                    home.host().link().cut();
-                    Await.until(
-                            "the leader to be gone", SwarmTrial.REUNION, () -> !survivor.dockerSucceeds("node", "ls"));
-                    agent.restart();
+                    loseLeader(trial);
+                    agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
+                    assertThat(agent.tryCommand("status").out()).contains("VOLUME of unnamed", "holdfast heal now");
+                    Await.holdsFor("no force", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
 
-                    if (pinned) {
-                        Await.until("a force", SwarmTrial.REUNION, () -> agent.forceCalls() == 1);
-                        Await.until(
-                                "db to wait for its host",
-                                SwarmTrial.REUNION,
-                                () -> survivor.docker("service", "ps", "db").contains("Pending"));
-                    } else {
-                        agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
-                        assertThat(agent.tryCommand("status").out()).contains(ADVICE, "holdfast heal now");
-                        Await.holdsFor("no force", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
-                    }
-                    assertThat(survivor.docker("volume", "ls", "-q")).isEmpty();
+                    List<String> stopped =
+                            survivor.docker("ps", "-q", "-f", "name=db").lines().toList();
+                    agent.command("heal", "now", "--yes");
+                    Await.untilEqual(
+                            "new tasks",
+                            SwarmTrial.REUNION,
+                            () -> survivor.docker("ps", "-q", "-f", "name=db")
+                                    .lines()
+                                    .filter(id -> !stopped.contains(id))
+                                    .count(),
+                            30L);
+                    assertThat(worker.docker("ps", "-q", "-f", "name=db")).isEmpty();
+                    assertThat(agent.status().toString()).doesNotContain("data-left-behind");
                 });
+    }
+
+    /** Starts services with a volume each on one host, without a constraint. */
+    private static void create(SwarmTrial trial, Dockerd home, List<String> names) {
+        Dockerd manager = trial.manager(1);
+        List<Dockerd> others = trial.cluster().engines().stream()
+                .filter(engine -> !engine.equals(home))
+                .toList();
+        others.forEach(other -> manager.docker(
+                "node", "update", "--availability", "pause", other.host().name()));
+        names.forEach(name -> Swarm.createWebService(manager, name, List.of("--mount", "src=" + name + ",dst=/data")));
+        names.forEach(name -> Await.until(name + " to run", SwarmTrial.RAFT, () -> runs(home, name)));
+        others.forEach(other -> manager.docker(
+                "node", "update", "--availability", "active", other.host().name()));
+    }
+
+    /** The survivor's agent restarts meanwhile, so it knows only what it has saved. */
+    private static void loseLeader(SwarmTrial trial) {
+        AgentProcess agent = trial.agent(trial.manager(1));
+        trial.agent(trial.manager(2)).close();
+        agent.terminate();
+        trial.manager(2).host().link().cut();
+        Await.until(
+                "the leader to be gone",
+                SwarmTrial.REUNION,
+                () -> !trial.manager(1).dockerSucceeds("node", "ls"));
+        agent.restart();
+    }
+
+    private static boolean runs(Dockerd engine, String service) {
+        return !engine.docker("ps", "-q", "-f", "name=" + service).isBlank();
+    }
+
+    private static String spec(Dockerd manager, String service) {
+        return manager.get("/services/" + service).path("Spec").toString();
+    }
+
+    private static void awaitStatus(AgentProcess agent, String text) {
+        Await.until(
+                "the status to say " + text,
+                SwarmTrial.RAFT,
+                () -> agent.tryCommand("status").out().contains(text));
     }
 }

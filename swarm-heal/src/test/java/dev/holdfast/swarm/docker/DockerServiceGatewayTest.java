@@ -2,9 +2,11 @@ package dev.holdfast.swarm.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Container;
 import dev.holdfast.swarm.core.cluster.RestartHarm;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import dev.holdfast.swarm.docker.EngineJson.EngineTask;
@@ -230,5 +232,35 @@ class DockerServiceGatewayTest {
         """.formatted(label, name.replace("HEX", "0f".repeat(32)));
         assertThat(Mounts.hasUnnamedVolume(EngineJson.JSON.readValue(container, Container.class)))
                 .isEqualTo(unnamed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', true", "{{.Task.ID}}, true", "{{.Task.Slot}}, false", "d, false"})
+    void aVolumeMayBelongToOneTask(String source, boolean unnamed) throws Exception {
+        assertThat(Mounts.hasUnnamedVolume(withSpec(
+                        "{\"TaskTemplate\":{\"ContainerSpec\":{\"Mounts\":[{\"Source\":\"" + source + "\"}]}}}")))
+                .isEqualTo(unnamed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"stop-first, 5000, other, false", "start-first, 0, holdfast.pin, true"})
+    void anUpdateCountsUnlessItIsThePin(String order, long delay, String labelBefore, boolean changing)
+            throws Exception {
+        SwarmService service = DockerServiceGateway.service(
+                EngineJson.JSON.readValue("""
+        {"Spec":{"Labels":{"holdfast.pin":"a"},"UpdateConfig":{"Order":"%s"}},
+         "PreviousSpec":{"Labels":{"%s":"a"}},"UpdateStatus":{"State":"paused"}}""".formatted(order, labelBefore), EngineJson.EngineService.class));
+        assertThat(service.changing()).isEqualTo(changing);
+        assertThat(service.template().restartDelayMillis()).isEqualTo(delay);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"holdfast.pin, a, 1", "holdfast.pin, b, 2", "other, a, 2"})
+    void theUsersOwnConstraintsStay(String label, String host, int left) throws Exception {
+        ObjectNode spec = EngineJson.JSON.readValue("""
+        {"Labels":{"%s":"%s"},"TaskTemplate":{"Placement":{"Constraints":["node.hostname==a","node.hostname==a"]}}}""".formatted(label, host), ObjectNode.class);
+        DockerServiceGateway.removePin(spec);
+        assertThat(spec.at("/TaskTemplate/Placement/Constraints")).hasSize(left);
+        assertThat(spec.toString()).doesNotContain("holdfast");
     }
 }

@@ -258,4 +258,21 @@ class DockerSwarmAdministrationTest {
         answer("/secrets", 500, "{\"message\":\"no leader\"}");
         assertThat(administration.inventory()).isEqualTo(new ApiReply.Refused<>(500, "no leader"));
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "a, active, true, pause, true",
+        "a, drain, true, drain, false",
+        "holdfast.paused, pause, false, active, false",
+        "holdfast.paused, drain, false, drain, false",
+        "a, pause, false, pause, false"
+    })
+    void aHoldKeepsWhatTheOwnerHasChosen(String label, String before, boolean hold, String after, boolean labelled) {
+        answer("/nodes/w1", 200, """
+        {"Version":{"Index":1},"Spec":{"Labels":{"%s":"true"},"Availability":"%s"}}""".formatted(label, before));
+        administration.hold("w1", hold);
+        assertThat(requests.getLast())
+                .contains("\"Availability\":\"" + after)
+                .matches(sent -> sent.contains("holdfast.paused") == labelled);
+    }
 }

@@ -69,7 +69,7 @@ public record Outage(
         Set<String> reported = new HashSet<>(survivors.listed().getOrDefault(map.nodeId(), Set.of()));
         Set<String> asMapped = new HashSet<>(survivors.answering());
         asMapped.removeAll(survivors.listed().keySet());
-        for (AgentReport report : world.agents(Hosts.PRESENT)) {
+        for (AgentReport report : world.hosts().heardWithin(Hosts.PRESENT, world.now())) {
             if (report.runningServices() == null) {
                 asMapped.add(report.nodeId());
             } else {

@@ -31,7 +31,7 @@ record Survivors(Set<String> answering, Map<String, Set<String>> listed) {
             return null;
         }
         Map<String, Set<String>> listed = new HashMap<>();
-        for (AgentReport report : world.agents(Hosts.PRESENT)) {
+        for (AgentReport report : world.hosts().heardWithin(Hosts.PRESENT, world.now())) {
             if (report.runningServices() != null && speaksFor(report.agent(), report.nodeId(), world)) {
                 listed.put(report.nodeId(), report.runningServices());
             }

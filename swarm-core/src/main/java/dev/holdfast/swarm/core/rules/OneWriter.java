@@ -85,7 +85,7 @@ final class OneWriter implements Rule {
         Set<String> unwanted = withData(workload);
         writers.forEach(task -> unwanted.remove(task.serviceId()));
         return !writers.stream().allMatch(SwarmTask::isWanted)
-                || world.agents(Hosts.PRESENT).stream()
+                || world.hosts().heardWithin(Hosts.PRESENT, world.now()).stream()
                         .anyMatch(report -> report.nodeId().equals(node.id())
                                 && report.runningServices() != null
                                 && !Collections.disjoint(report.runningServices(), unwanted));

@@ -36,7 +36,7 @@ public record SignsOfLife(Map<String, Moment> last) {
         Map<String, Moment> next = new HashMap<>(last);
         next.keySet().removeIf(id -> !has(id, world));
         nodes.forEach(id -> next.put(id, world.now()));
-        for (AgentReport report : world.agents(Hosts.PRESENT)) {
+        for (AgentReport report : world.hosts().heardWithin(Hosts.PRESENT, world.now())) {
             if (report.runningServices() != null) {
                 report.runningServices().forEach(id -> next.put(id, world.now()));
             }

@@ -166,6 +166,9 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
         Placements placements = Placements.of(workload, seen.nodes());
         Map<String, Set<String>> eligible = placements.eligibleNodes();
         Map<String, Set<String>> unnamed = unnamedVolumes(world);
+        Set<String> here = world.value(new Question.Containers()).orElse(List.of()).stream()
+                .map(TaskContainer::serviceId)
+                .collect(Collectors.toSet());
         Map<String, Service> known = new HashMap<>();
         services.forEach(service -> known.put(service.spec().id(), service));
         var tasksOf = SwarmTask.byService(workload.tasks());
@@ -174,7 +177,9 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
             SwarmService spec = service.spec();
             Service before = known.get(spec.id());
             Set<String> running = Set.copyOf(service.nodeIds());
-            boolean seenWhole = !running.isEmpty() && unnamed.keySet().containsAll(running);
+            boolean seenWhole = !running.isEmpty()
+                    && unnamed.keySet().containsAll(running)
+                    && (!running.contains(nodeId) || here.contains(spec.id()));
             boolean hasUnnamed = spec.template().unnamedVolume()
                     || running.stream()
                             .anyMatch(
@@ -200,13 +205,12 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
     /** {@return the ids of the services with an unnamed volume, for each node of which that is known} */
     private Map<String, Set<String>> unnamedVolumes(World world) {
         Map<String, Set<String>> byNode = new HashMap<>();
-        for (AgentReport report : world.agents(Hosts.PRESENT)) {
+        for (AgentReport report : world.hosts().heardWithin(Hosts.PRESENT, world.now())) {
             if (report.unnamedVolumes() != null) {
                 byNode.put(report.nodeId(), report.unnamedVolumes());
             }
         }
         world.value(new Question.Containers())
-                .filter(here -> !here.isEmpty())
                 .ifPresent(here -> byNode.put(nodeId, TaskContainer.withUnnamedVolume(here)));
         return byNode;
     }

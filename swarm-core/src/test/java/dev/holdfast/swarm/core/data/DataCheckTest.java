@@ -159,4 +159,15 @@ class DataCheckTest {
         shop.runsOn("m1").look().scene.tell(new Observation.PolicySet(HealMode.OBSERVE));
         assertThat(admit(RESTART)).isEqualTo(new Plan.Would(RESTART));
     }
+
+    @ParameterizedTest
+    @CsvSource({"false, pin db on host1", "true, refuse db has a volume without a name"})
+    void aStoppedServiceIsStartedOnlyWithItsData(boolean unnamed, String plan) {
+        shop.oneShot = true;
+        shop.unnamedVolume = unnamed;
+        shop.runsOn("m1").look().scene.fact(new Question.Containers(), new ApiReply.Ok<>(List.of()));
+        shop.runsOn("").look();
+        assertThat(Shop.text(admit(new Plan.Act(new Call.StartService("db"), Reason.STOPPED_BY_FORCE, ""))))
+                .startsWith(plan);
+    }
 }

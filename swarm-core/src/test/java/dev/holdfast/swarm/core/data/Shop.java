@@ -150,7 +150,7 @@ final class Shop {
                 0,
                 nodeId,
                 "10.0.0." + n,
-                Scene.CLUSTER.id(),
+                "",
                 "",
                 StateVersion.NONE,
                 false,

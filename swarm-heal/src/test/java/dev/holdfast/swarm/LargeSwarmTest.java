@@ -1,0 +1,112 @@
+package dev.holdfast.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.holdfast.swarm.core.data.Outage;
+import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.docker.EngineClient;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.loop.Rig;
+import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** From the engine's answers through the status and the state files to the force, with 5,000 running tasks. */
+@Timeout(120)
+class LargeSwarmTest {
+    private static final int RUNNING = 5_000;
+
+    private static final String TASK = """
+            {"ID":"%025d","ServiceID":"%025d","Slot":%d,"NodeID":"m2","DesiredState":"%s","Version":{"Index":7},"Labels":{},
+             "CreatedAt":"2020-01-0%5$dT10:00:00.123456789Z",
+             "Status":{"Timestamp":"2020-01-0%5$dT10:00:01.123456789Z","State":"%6$s","Err":"%7$s","Message":"started",
+              "ContainerStatus":{"ContainerID":"%1$064d","PID":4711,"ExitCode":0},"PortStatus":{}},
+             "Spec":{"ContainerSpec":{"Image":"web:1","Env":["A=1","B=2"],"Labels":{"com.docker.stack.namespace":"shop"},"Init":false},
+              "Resources":{"Limits":{},"Reservations":{}},"Placement":{"Platforms":[{"Architecture":"amd64","OS":"linux"}]},"ForceUpdate":0},
+             "NetworksAttachments":[{"Addresses":["10.0.1.7/16"],"Network":{"ID":"bjut31wdmk5jfi2dki5f6fm86","Spec":{"Name":"shop"},
+              "DriverState":{"Name":"overlay"},"IPAMOptions":{"Driver":{"Name":"default"},"Configs":[{"Subnet":"10.0.0.0/16"}]}}}]}""";
+
+    private static final String CONTAINER = """
+            {"Id":"c1","State":"running","Labels":{"com.docker.swarm.service.id":"%025d"}}""";
+
+    private HttpServer server;
+
+    @BeforeEach
+    void start() throws IOException {
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.start();
+    }
+
+    @AfterEach
+    void stop() {
+        server.stop(0);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # services, tasks in each slot
+            2,          5
+            5000,       1
+            """)
+    void aServiceThatIsDownIsHealedWithoutPatience(int services, int history, @TempDir Path state) {
+        serve("/services", services, i -> """
+            {"ID":"%025d","Spec":{"Name":"shop_%1$d","Mode":{"Replicated":{"Replicas":%d}},"TaskTemplate":{"ContainerSpec":{"Image":"web:1"}}}}""".formatted(i, RUNNING / services));
+        serve("/tasks", RUNNING * history, i -> task(i, services));
+        serve("/containers/json", 1, CONTAINER::formatted);
+        Rig rig = new Rig(StateFolder.in(state));
+        var engine = new DockerServiceGateway(new EngineClient(
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
+        rig.methods.put("services", _ -> engine.services());
+        rig.methods.put("tasks", _ -> engine.tasks());
+        rig.methods.put("allContainers", _ -> engine.allContainers());
+        World before = rig.restart().run(1).loop.world();
+
+        // A new agent knows only what the files say.
+        server.removeContext("/tasks");
+        server.removeContext("/services");
+        World world = rig.restart().loseLeader().run(10).loop.world();
+        Outage during = Outage.of(world, world.now());
+        rig.run(50);
+
+        assertThat(rig.forced).as("%s", rig.heard).hasSize(1);
+        assertThat(ServiceHealth.of(before).orElseThrow().missing()).isEmpty();
+        assertThat(during.missing()).hasSize(services - 1);
+        assertThat(during.text()).hasSizeLessThan(4_000);
+    }
+
+    private static String task(int number, int services) {
+        int age = number / RUNNING;
+        int slot = number % RUNNING / services + 1;
+        return age == 0
+                ? TASK.formatted(number, number % services, slot, "running", 9, "running", "")
+                : TASK.formatted(number, number % services, slot, "shutdown", 9 - age, "failed", "non-zero exit (1)");
+    }
+
+    private void serve(String path, int count, IntFunction<String> element) {
+        server.createContext(path, (HttpExchange exchange) -> {
+            exchange.sendResponseHeaders(200, 0);
+            try (Writer out = new OutputStreamWriter(exchange.getResponseBody(), StandardCharsets.UTF_8)) {
+                for (int i = 0; i < count; i++) {
+                    out.write((i == 0 ? "[" : ",") + element.apply(i));
+                }
+                out.write("]");
+            }
+        });
+    }
+}
