@@ -65,6 +65,7 @@ public final class Rig implements HealListener, Threads {
     };
     public Runnable onProbe = () -> {};
     public Peers peers = NoPeers.NONE;
+    public boolean listens = true;
     public StateFolder folder;
     public Reconciler loop;
 
@@ -99,7 +100,7 @@ public final class Rig implements HealListener, Threads {
                 fake(ServiceGateway.class),
                 fake(SwarmAdministration.class),
                 fake(HostGateway.class),
-                endpoint -> endpoint.host().equals("10.0.0.1") || answering.contains(endpoint),
+                endpoint -> (listens && endpoint.host().equals("10.0.0.1")) || answering.contains(endpoint),
                 (witness, _) -> {
                     onProbe.run();
                     return new Witness.Answer(witness, Witness.Outcome.ANSWERED, "asked");

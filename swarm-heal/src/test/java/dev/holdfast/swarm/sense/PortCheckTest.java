@@ -1,0 +1,94 @@
+package dev.holdfast.swarm.sense;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.host.Threads;
+import dev.holdfast.swarm.probe.ManagerProbe;
+import dev.holdfast.swarm.services.FakeServices;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Two tasks of web run on m1, this host. */
+class PortCheckTest {
+
+    private static List<CheckResult> check(ManagerProbe probe, String protocol, int... numbers) {
+        List<SwarmNode> nodes = IntStream.rangeClosed(1, 3)
+                .mapToObj(n ->
+                        new SwarmNode("m" + n, "m" + n, "worker", "active", "ready", "127.0.0." + n, 1, Set.of(), null))
+                .toList();
+        var ports = IntStream.of(numbers)
+                .mapToObj(port -> new SwarmService.PublishedPort(protocol, port, true))
+                .toList();
+        var task = new SwarmTask("t", "web", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of());
+        return new ClientSensor(new FakeServices(), probe, Threads.of(ForkJoinPool.commonPool()))
+                .check(
+                        new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "m1", "", List.of(), nodes, null, 0),
+                        new Workload(
+                                List.of(new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false, false)),
+                                List.of(task, task),
+                                true),
+                        false);
+    }
+
+    private static Stream<String> faults(ManagerProbe probe, int... ports) {
+        return check(probe, "tcp", ports).stream()
+                .filter(check -> !check.good())
+                .map(CheckResult::text);
+    }
+
+    @Test
+    void eachPortOnEachNodeIsJudgedByItself() {
+        assertThat(faults(to -> to.port() != 443, 80, 443)).hasSize(3).allMatch(text -> text.contains("443"));
+        assertThat(faults(to -> !to.host().endsWith("1"), 80)).containsExactly("web at m1, port 80: does not answer");
+    }
+
+    @Test
+    void theOwnMeshPortIsTriedForEachTask() {
+        AtomicInteger turn = new AtomicInteger();
+        assertThat(faults(to -> !to.host().endsWith("1") || turn.incrementAndGet() % 3 != 0, 80))
+                .containsExactly("web at m1, port 80: answers only some connections");
+    }
+
+    /** sshd locks a source out after some fifteen connections without a login. */
+    @Test
+    void aMeshPortOfAnotherNodeGetsOneConnection() {
+        AtomicInteger connections = new AtomicInteger();
+        check(to -> !to.host().endsWith("3") || connections.incrementAndGet() > 0, "tcp", 80);
+        assertThat(connections).hasValue(1);
+    }
+
+    /** The engine holds each ingress port with a socket that never accepts. It answers if the rule that forwards the port is gone. */
+    @Test
+    void anIngressPortThatEndsOnThisHostIsDead() throws IOException {
+        try (ServerSocket placeholder = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"))) {
+            assertThat(faults(new ManagerProbe.TcpManagerProbe(), placeholder.getLocalPort()))
+                    .first()
+                    .asString()
+                    .contains("at m1", "restart Docker");
+        }
+    }
+
+    @Test
+    void aUdpPortIsNamedAsNotChecked() {
+        assertThat(check(_ -> true, "udp", 80))
+                .extracting(CheckResult::text)
+                .containsExactly("not checked: port 80/udp of web, because only TCP ports can be tried");
+    }
+}
