@@ -46,7 +46,6 @@ import dev.holdfast.agent.vrrp.VrrpEngineApi;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.force.Healers;
@@ -153,7 +152,7 @@ public final class Agent {
         this.runDir = runDir;
         this.stateDir = stateDir;
         this.probes = new FirewallProbes(() -> this.config, swarmPolls::latest);
-        this.views = new StatusViews(this::status, () -> this.config, swarmPolls, this::otherAgents, this::members);
+        this.views = new StatusViews(this::status, () -> this.config, this::otherAgents, this::members);
         this.statusFeed = new StatusPageFeed(views);
         this.streams = new ServerSentEvents(statusFeed);
         this.pages = new HttpPages(views, statusFeed, () -> this.config, () -> applied);
@@ -461,7 +460,9 @@ public final class Agent {
         // Ask the healer only where its answer matters: that waits while it starts.
         return now.scriptsMayForce(
                 configured == HealMode.OBSERVE
-                        ? swarm.status().map(HealStatus::mode).orElse(configured)
+                        ? swarm.healer()
+                                .map(loop -> loop.world().settings().heal().mode())
+                                .orElse(configured)
                         : configured);
     }
 
@@ -514,7 +515,6 @@ public final class Agent {
                     trackers.all(),
                     notifier.totals(),
                     swarm.status().filter(_ -> !swarm.isWithoutDocker()),
-                    swarm.managers().filter(_ -> !swarm.isWithoutDocker()),
                     peers.peersStatus(),
                     new AgentStatus.ProcessCounters(
                             reloads.get(),

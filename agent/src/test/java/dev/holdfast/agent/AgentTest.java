@@ -9,10 +9,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cli.ExitCode;
+import dev.holdfast.agent.commands.HealCommandHandler;
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.HostStatusText;
+import dev.holdfast.agent.status.Reports;
+import dev.holdfast.agent.status.SwarmReport;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
@@ -35,6 +39,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -88,7 +93,7 @@ class AgentTest {
         assertThat(status.at("/instances/0/state").asText()).isEqualTo("MASTER");
         assertThat(status.at("/instances/0/rejected/auth_data").asLong()).isEqualTo(3);
         assertThat(status.at("/instances/0/vipConflicts/0/mac").asText()).isEqualTo("02:00:00:00:00:07");
-        assertThat(HostStatusText.of(status))
+        assertThat(HostStatusText.of(Reports.read(status, HostReport.class), Clock.systemUTC()))
                 .contains(
                         "vip conflict: 10.0.0.70 is also held by 02:00:00:00:00:07",
                         "drops IP protocol 112",
@@ -166,7 +171,8 @@ class AgentTest {
         assertThat(status.at("/groups/0/members/0").asText()).isEqualTo("VI_1");
         await().until(() -> ask().at("/groups/0/hooks/succeeded").asLong() == 2);
         assertThat(status.at("/startsAt").isNull()).isTrue();
-        assertThat(HostStatusText.of(status)).containsPattern("""
+        assertThat(HostStatusText.of(Reports.read(status, HostReport.class), Clock.systemUTC()))
+                .containsPattern("""
                         GROUP +STATE +SINCE +MEMBERS
                         VI_1 +MASTER +\\d+ \\w+ ago \\(2026-01-0. .*\\) +VI_1
                         """);
@@ -176,7 +182,7 @@ class AgentTest {
     @Test
     void theStatusSaysUntilWhenInstancesOnlyListen() throws Exception {
         engine.get().startsAt = Optional.of(java.time.Instant.parse("2026-01-02T03:05:00.5Z"));
-        assertThat(HostStatusText.of(ask()))
+        assertThat(HostStatusText.of(Reports.read(ask(), HostReport.class), Clock.systemUTC()))
                 .containsPattern("All instances only listen until 2026-01-0. ..:05:00 \\(startup-delay\\)\n");
     }
 
@@ -354,7 +360,8 @@ class AgentTest {
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
         await().until(() -> read(ran).equals("\n"));
 
-        new ControlClient(folder.resolve("run")).ask("heal-policy", Map.of("policy", "guarded"));
+        new ControlClient(folder.resolve("run"))
+                .ask("heal-policy", new HealCommandHandler.Policy("guarded"), SwarmReport.class);
         engine.get().enter("VI_1", VrrpState.BACKUP, TransitionReason.MASTER_DOWN);
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
 
@@ -426,7 +433,7 @@ class AgentTest {
     }
 
     private JsonNode ask() throws ControlException {
-        return new ControlClient(folder.resolve("run")).ask("status");
+        return new ControlClient(folder.resolve("run")).ask("status", JsonNode.class);
     }
 
     private HttpResponse<String> get(String path) throws IOException, InterruptedException {

@@ -3,9 +3,6 @@ package dev.holdfast.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
@@ -13,7 +10,10 @@ import dev.holdfast.agent.http.HttpApi;
 import dev.holdfast.agent.http.HttpApi.Pages;
 import dev.holdfast.agent.http.ServerSentEvents;
 import dev.holdfast.agent.http.ServerSentEvents.Feed;
-import dev.holdfast.agent.status.ClusterProblems;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.ReportCodec;
+import dev.holdfast.agent.text.JsonCodec;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -34,22 +34,22 @@ import org.junit.jupiter.api.io.TempDir;
 class StatusPageStatesTest {
     private static final Path PICTURES = Path.of("target/status-page");
     private static final Duration SOON = Duration.ofSeconds(30);
-    private static final ObjectMapper JSON = new ObjectMapper();
+
     private static final Pattern AGO = Pattern.compile("\"@([+-]\\d+)\"");
 
     /** Tells one state until there is another one. */
     private static final class States implements Feed {
         private Version latest = new Version(0, "");
 
-        synchronized void tell(Config state) throws JsonProcessingException {
+        synchronized void tell(Config state) throws IOException {
             String agents = state.root().get("agents").render(ConfigRenderOptions.concise());
             Instant now = Instant.now();
             String dated = AGO.matcher(agents)
                     .replaceAll(ago ->
                             '"' + now.plusSeconds(Long.parseLong(ago.group(1))).toString() + '"');
-            ObjectNode cluster = (ObjectNode) JSON.readTree("{\"complete\":true,\"agents\":" + dated + "}");
-            ClusterProblems.addTo(cluster, now);
-            latest = new Version(latest.number() + 1, cluster.toString());
+            ClusterReport cluster = ClusterReport.of(List.of(JsonCodec.read(dated, ClusterReport.Agent[].class)), now);
+            latest = new Version(
+                    latest.number() + 1, ReportCodec.forPage(cluster).json());
             notifyAll();
         }
 

@@ -1,10 +1,11 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.commands.ControlCommands;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Duration;
-import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -34,7 +35,10 @@ record AddressCommand(Output output, boolean allows) implements Subcommand {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         }
         var _ = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
-                .ask(allows ? "address-allow" : "address-remove", Map.of("address", address.toString()));
+                .ask(
+                        allows ? "address-allow" : "address-remove",
+                        new ControlCommands.Address(address.toString()),
+                        ControlServer.Empty.class);
         output.out()
                 .println(address + (allows ? " is allowed." : " is no longer allowed.")
                         + " The other hosts learn that from this one.");

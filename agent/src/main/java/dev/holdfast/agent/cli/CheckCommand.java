@@ -1,14 +1,15 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.text.Layout;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,8 +69,8 @@ record CheckCommand(Output output) implements Subcommand {
             // --strict asks whether the agent would run, before a reload or an upgrade. It would.
             return strict ? ExitCode.DONE : ExitCode.CONFIGURATION;
         }
-        List<Problem> risks = risks(CommonOptions.runDir(parsed), file);
-        risks.forEach(risk -> output.err().println("warning: in the running cluster, " + risk.text()));
+        List<Finding> risks = risks(CommonOptions.runDir(parsed), file);
+        risks.forEach(risk -> output.err().println("warning: in the running cluster, " + Layout.sentence(risk)));
         boolean skips =
                 warnings.stream().anyMatch(warning -> warning.reason() == ConfigWarning.WarningReason.SCRIPT_NOT_RUN);
         int instances = loaded.config().vrrp().instances().size();
@@ -84,16 +85,14 @@ record CheckCommand(Output output) implements Subcommand {
     }
 
     /** Finds single points of failure. The file can't show them, so this asks the agent that runs the file, if there is one. */
-    private static List<Problem> risks(Path runDir, Path file) {
+    private static List<Finding> risks(Path runDir, Path file) {
         Set<Code> kinds =
                 Set.of(Code.NO_MANAGER_MAY_FAIL, Code.NOBODY_TAKES_OVER, Code.WEIGHT_TOO_SMALL, Code.HEALING_BLOCKED);
         try {
-            JsonNode cluster = new ControlClient(runDir).ask("status-all");
-            return Files.isSameFile(
-                            file,
-                            Path.of(cluster.at("/agents/0/status/config/file").asText()))
-                    ? Problem.read(cluster.path("problems")).stream()
-                            .filter(problem -> kinds.contains(problem.kind()))
+            ClusterReport cluster = new ControlClient(runDir).ask("status-all", ClusterReport.class);
+            return Files.isSameFile(file, Path.of(cluster.file()))
+                    ? cluster.findings()
+                            .filter(problem -> kinds.contains(problem.code()))
                             .toList()
                     : List.of();
         } catch (ControlException | IOException e) {

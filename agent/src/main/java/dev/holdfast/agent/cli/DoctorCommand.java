@@ -1,16 +1,14 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.doctor.Doctor;
-import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.text.Layout;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,17 +33,17 @@ record DoctorCommand(Output output) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ConfigException, InterruptedException {
-        Optional<JsonNode> agents = agents(parsed);
+        Optional<ClusterReport> agents = agents(parsed);
         Doctor.Result result = examine(parsed, agents);
         if (parsed.hasMatchedOption("--json")) {
-            output.json(json(result));
+            output.json(result);
         } else {
             output.text(text(result, agents.isPresent(), parsed.hasMatchedOption("--verbose")));
         }
         return result.findings().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    private Doctor.Result examine(ParseResult parsed, Optional<JsonNode> agents)
+    private Doctor.Result examine(ParseResult parsed, Optional<ClusterReport> agents)
             throws ConfigException, InterruptedException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT.multipliedBy(3));
         if (ConfigFileOptions.isNamed(parsed)) {
@@ -58,7 +56,7 @@ record DoctorCommand(Output output) implements Subcommand {
                     this::progress);
         }
         // Check the file that the running agent uses.
-        Path file = agents.map(all -> all.at("/agents/0/status/config/file").asText())
+        Path file = agents.map(all -> all.file())
                 .filter(running -> !running.isEmpty())
                 .map(Path::of)
                 .orElse(ConfigFileOptions.DEFAULT);
@@ -73,7 +71,7 @@ record DoctorCommand(Output output) implements Subcommand {
         if (agents.isPresent()) {
             return result;
         }
-        Problem stopped = new Problem(
+        Finding stopped = new Finding(
                 Code.AGENT_NOT_RUNNING,
                 file.toString(),
                 "the agent is not running, so this host can't hold an address",
@@ -93,9 +91,10 @@ record DoctorCommand(Output output) implements Subcommand {
         }
     }
 
-    private static Optional<JsonNode> agents(ParseResult parsed) {
+    private static Optional<ClusterReport> agents(ParseResult parsed) {
         try {
-            return Optional.of(new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("status-all"));
+            return Optional.of(
+                    new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("status-all", ClusterReport.class));
         } catch (ControlException e) {
             return Optional.empty();
         }
@@ -103,7 +102,7 @@ record DoctorCommand(Output output) implements Subcommand {
 
     private static String text(Doctor.Result result, boolean running, boolean verbose) {
         StringBuilder text = new StringBuilder();
-        result.findings().forEach(finding -> text.append(finding.lines()));
+        text.append(Layout.findings(result.findings()));
         if (!result.findings().isEmpty()) {
             text.append("Most of these commands need a root shell: sudo -i\n");
         } else {
@@ -127,16 +126,6 @@ record DoctorCommand(Output output) implements Subcommand {
                     .forEach(what -> text.append("not checked: ").append(what).append('\n'));
         }
         return text.toString();
-    }
-
-    private static ObjectNode json(Doctor.Result result) {
-        ObjectNode root = JsonNodeFactory.instance.objectNode().put("checks", result.checks());
-        Problem.write(result.findings(), root.putArray("findings"));
-        ArrayNode unseen = root.putArray("unseen");
-        result.unseen().forEach(unseen::add);
-        result.unmeasured().forEach(root.putArray("unmeasured")::add);
-        result.openPorts().forEach(root.putArray("openPorts")::add);
-        return root;
     }
 
     /** An agent in a container has other folders, so a file counts as gone only if its folder is here. */

@@ -1,9 +1,8 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.commands.ControlCommands;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
-import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -21,12 +20,15 @@ record ForgetCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         String host = parsed.matchedPositionalValue(0, "");
-        JsonNode result = new ControlClient(CommonOptions.runDir(parsed))
-                .ask("forget", Map.of("host", host, "force", String.valueOf(parsed.hasMatchedOption("--force"))));
+        ControlCommands.Forgotten result = new ControlClient(CommonOptions.runDir(parsed))
+                .ask(
+                        "forget",
+                        new ControlCommands.Forget(host, parsed.hasMatchedOption("--force")),
+                        ControlCommands.Forgotten.class);
         output.out().println(host + " is forgotten. The other hosts learn that from this one.");
-        if (result.path("fixed").asBoolean()) {
+        if (result.fixed()) {
             output.err().println("warning: peers.agents says who counts; remove it there too, on every host");
-        } else if (!result.path("confirmed").asBoolean()) {
+        } else if (!result.confirmed()) {
             output.err()
                     .println(
                             "warning: too few hosts answer to confirm that, and until then policy quorum does not heal."

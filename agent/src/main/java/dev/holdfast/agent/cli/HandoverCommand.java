@@ -1,10 +1,9 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.commands.HandoverHandler;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import java.time.Duration;
-import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -26,13 +25,12 @@ record HandoverCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         String instance = parsed.matchedPositionalValue(0, "");
-        JsonNode results = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
-                .ask("handover", instance.isEmpty() ? Map.of() : Map.of("instance", instance));
+        HandoverHandler.Outcome[] results = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
+                .ask("handover", new HandoverHandler.Request(instance), HandoverHandler.Outcome[].class);
         ExitCode code = ExitCode.DONE;
-        for (JsonNode result : results) {
-            String line = result.path("instance").asText() + ": "
-                    + result.path("text").asText();
-            if (result.path("handedOver").asBoolean()) {
+        for (HandoverHandler.Outcome result : results) {
+            String line = result.instance() + ": " + result.text();
+            if (result.handedOver()) {
                 output.out().println(line);
             } else {
                 code = output.failed(line);

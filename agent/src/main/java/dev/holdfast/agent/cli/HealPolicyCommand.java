@@ -1,11 +1,12 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.commands.HealCommandHandler;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.HealText;
+import dev.holdfast.agent.status.SwarmReport;
+import dev.holdfast.agent.text.Layout;
 import java.time.Duration;
-import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -23,9 +24,9 @@ record HealPolicyCommand(Output output, String policy, String description) imple
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        JsonNode swarm =
-                new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("heal-policy", Map.of("policy", policy));
-        output.text(HealText.policy(swarm));
+        SwarmReport swarm = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
+                .ask("heal-policy", new HealCommandHandler.Policy(policy), SwarmReport.class);
+        output.text(Layout.line("policy: ", HealText.policy(swarm)));
         return ExitCode.DONE;
     }
 }

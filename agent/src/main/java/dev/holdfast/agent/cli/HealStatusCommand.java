@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.status.HealReport;
 import dev.holdfast.agent.status.HealText;
 import java.time.Instant;
 import picocli.CommandLine.Model.CommandSpec;
@@ -19,7 +19,7 @@ record HealStatusCommand(Output output) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        JsonNode heal = new ControlClient(CommonOptions.runDir(parsed)).ask("heal");
+        HealReport heal = new ControlClient(CommonOptions.runDir(parsed)).ask("heal", HealReport.class);
         if (parsed.hasMatchedOption("--json")) {
             output.json(heal);
         } else {

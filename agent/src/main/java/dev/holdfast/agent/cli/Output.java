@@ -1,9 +1,7 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.agent.cli.Terminal.Colours;
+import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.agent.text.Printable;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
@@ -50,12 +48,8 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
     }
 
     /** Prints indented JSON. */
-    void json(JsonNode node) {
-        try {
-            out().println(new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(node));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("what was read as JSON can be written", e);
-        }
+    void json(Object value) {
+        out().println(JsonCodec.indented(value));
     }
 
     /** Prints text, with colours if the terminal supports them. */

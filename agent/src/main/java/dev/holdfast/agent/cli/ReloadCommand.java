@@ -1,8 +1,9 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.commands.ControlCommands;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.status.HostReport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -22,10 +23,11 @@ record ReloadCommand(Output output) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        JsonNode result = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("reload");
-        result.path("warnings").forEach(warning -> output.err().println("warning: " + warning.asText()));
-        result.path("faults").forEach(fault -> output.err().println("error: " + fault.asText()));
-        if (!result.path("faults").isEmpty()) {
+        ControlCommands.Reloaded result =
+                new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("reload", ControlCommands.Reloaded.class);
+        result.warnings().forEach(warning -> output.err().println("warning: " + warning));
+        result.faults().forEach(fault -> output.err().println("error: " + fault));
+        if (!result.faults().isEmpty()) {
             output.err().println("Not reloaded: the agent keeps its old configuration. Fix this before it restarts.");
             return ExitCode.CONFIGURATION;
         }
@@ -37,9 +39,9 @@ record ReloadCommand(Output output) implements Subcommand {
     static Optional<Path> runningFile(ParseResult parsed) {
         try {
             return Optional.of(Path.of(new ControlClient(CommonOptions.runDir(parsed))
-                    .ask("status")
-                    .at("/config/file")
-                    .asText()));
+                    .ask("status", HostReport.class)
+                    .config()
+                    .file()));
         } catch (ControlException e) {
             return Optional.empty();
         }

@@ -1,8 +1,10 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.control.ControlServer;
+import dev.holdfast.agent.status.HostReport;
+import dev.holdfast.agent.status.PeersStatus;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
@@ -21,11 +23,10 @@ record SignCommand(Output output) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ControlException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed));
         if (!parsed.hasMatchedOption("--yes")) {
-            JsonNode status = agent.ask("status");
+            HostReport status = agent.ask("status", HostReport.class);
             String members = Stream.concat(
-                            Stream.of(status.path("node")),
-                            status.at("/peers/agents").valueStream().map(peer -> peer.path("name")))
-                    .map(JsonNode::asText)
+                            Stream.of(status.node()),
+                            status.peers().peers().stream().map(PeersStatus.Peer::name))
                     .filter(name -> !name.isEmpty())
                     .collect(Collectors.joining(", "));
             output.out()
@@ -40,7 +41,7 @@ record SignCommand(Output output) implements Subcommand {
                 return output.failed("nothing was changed; if these are all hosts: sudo holdfast sign --yes");
             }
         }
-        agent.ask("sign");
+        agent.ask("sign", ControlServer.Empty.class);
         output.out().println("In a few seconds all hosts sign their adverts, and refuse all others.");
         return ExitCode.DONE;
     }

@@ -1,14 +1,17 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.ClusterStatusText;
+import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.HostStatusText;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -65,7 +68,7 @@ record StatusCommand(Output output) implements Subcommand {
         return ExitCode.DONE;
     }
 
-    private static JsonNode json(ParseResult parsed) throws ControlException {
+    private static Record json(ParseResult parsed) throws ControlException {
         String host = parsed.matchedPositionalValue(0, THIS_HOST);
         return parsed.hasMatchedOption("--all") ? clusterStatus(parsed) : hostStatus(parsed, host);
     }
@@ -74,17 +77,29 @@ record StatusCommand(Output output) implements Subcommand {
         String host = parsed.matchedPositionalValue(0, "");
         return host.isEmpty()
                 ? ClusterStatusText.of(clusterStatus(parsed), Clock.system(ZoneId.systemDefault()))
-                : HostStatusText.of(hostStatus(parsed, host));
+                : HostStatusText.of(hostStatus(parsed, host), Clock.system(ZoneId.systemDefault()));
     }
 
-    private static JsonNode clusterStatus(ParseResult parsed) throws ControlException {
-        return new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(10)).ask("status-all");
+    private static ClusterReport clusterStatus(ParseResult parsed) throws ControlException {
+        return new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(10))
+                .ask("status-all", ClusterReport.class);
     }
 
-    private static JsonNode hostStatus(ParseResult parsed, String host) throws ControlException {
+    private static HostReport hostStatus(ParseResult parsed, String host) throws ControlException {
         Path runDir = CommonOptions.runDir(parsed);
         return host.equals(THIS_HOST)
-                ? new ControlClient(runDir).ask("status")
-                : ClusterStatusText.statusOf(clusterStatus(parsed), host);
+                ? new ControlClient(runDir).ask("status", HostReport.class)
+                : statusOf(clusterStatus(parsed), host);
+    }
+
+    private static HostReport statusOf(ClusterReport all, String host) throws ControlException {
+        ClusterReport.Agent agent = all.agents().stream()
+                .filter(one ->
+                        one.name().equalsIgnoreCase(host) || one.addresses().contains(host))
+                .findFirst()
+                .orElseThrow(() -> new ControlException("no host " + host + " is known here. Known hosts: "
+                        + all.agents().stream().map(ClusterReport.Agent::name).collect(Collectors.joining(", "))));
+        return Optional.ofNullable(agent.status())
+                .orElseThrow(() -> new ControlException(host + " does not answer: " + agent.error()));
     }
 }

@@ -20,7 +20,8 @@ record TestCommand(Output output) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        JsonNode answer = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(40)).ask("test");
+        JsonNode answer =
+                new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(40)).ask("test", JsonNode.class);
         boolean whole = answer.path("whole").asBoolean();
         if (parsed.hasMatchedOption("--json")) {
             output.json(answer);

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.commands.ControlCommands;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.whatif.WhatIf;
 import java.time.Duration;
-import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
@@ -32,7 +32,7 @@ record WhatIfCommand(Output output) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ControlException {
         String[] lost = parsed.matchedOptionValue("--lose", new String[0]);
         JsonNode forecast = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(30))
-                .ask("whatif", Map.of("lose", String.join(",", lost)));
+                .ask("whatif", new ControlCommands.Lose(String.join(",", lost)), JsonNode.class);
         if (parsed.hasMatchedOption("--json")) {
             output.json(forecast);
         } else {

@@ -8,9 +8,11 @@ import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.ReloadResult;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.control.ControlServer;
+import dev.holdfast.agent.control.ControlServer.Handler;
 import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.heal.SwarmSupervisor;
 import dev.holdfast.agent.peers.Membership;
+import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.views.StatusViews;
 import dev.holdfast.agent.vrrp.VrrpEngineApi;
@@ -32,6 +34,27 @@ import java.util.function.Supplier;
 
 /** The commands of the control socket, and what the agent does for each. */
 public final class ControlCommands {
+    /** What {@code whatif} takes away, with commas between. */
+    public record Lose(String lose) {}
+
+    /** A virtual address for services. */
+    public record Address(String address) {}
+
+    /** The arguments of {@code forget}. */
+    public record Forget(String host, boolean force) {}
+
+    /** Whether a majority has confirmed it, and whether the configuration names the agents. */
+    public record Forgotten(boolean confirmed, boolean fixed) {}
+
+    /** The result of {@code reload}. With faults, nothing has changed. */
+    public record Reloaded(List<String> faults, List<String> warnings) {
+        static Reloaded of(ReloadResult result) {
+            return new Reloaded(
+                    result.faults(),
+                    result.warnings().stream().map(ConfigWarning::message).toList());
+        }
+    }
+
     private ControlCommands() {}
 
     /** {@return the handlers by command name} */
@@ -45,12 +68,14 @@ public final class ControlCommands {
             FirewallProbes probes,
             Supplier<ReloadResult> reload) {
         Map<String, ControlServer.Handler> commands =
-                new HashMap<>(new HealCommandHandler(swarm::healer, swarm::managers).handlers());
+                new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
         commands.put("status", _ -> required(views.own()));
         commands.put("status-all", _ -> required(views.all()));
         commands.put("test", _ -> {
             ObjectNode result = TestCommandHandler.run(
-                    () -> views.all().orElseGet(JsonNodeFactory.instance::objectNode),
+                    () -> views.all()
+                            .map(all -> (ObjectNode) JsonCodec.tree(all))
+                            .orElseGet(JsonNodeFactory.instance::objectNode),
                     swarmPolls.latest(),
                     swarm.client().orElse(null),
                     peers.peers(),
@@ -63,50 +88,45 @@ public final class ControlCommands {
             return result;
         });
         commands.put("probe", _ -> probes.measure(required(views.all()), peers.peers()));
-        commands.put("whatif", request -> whatIf(request.path("lose").asText(), views, config.get(), swarm));
-        commands.put("handover", new HandoverHandler(engine::handOver, peers::announceHandOver)::handle);
+        commands.put("whatif", Handler.of(Lose.class, request -> whatIf(request.lose(), views, config.get(), swarm)));
+        commands.put(
+                "handover",
+                Handler.of(
+                        HandoverHandler.Request.class,
+                        new HandoverHandler(engine::handOver, peers::announceHandOver)::handle));
         commands.put(
                 "forget",
-                request -> JsonNodeFactory.instance
-                        .objectNode()
-                        .put(
-                                "confirmed",
+                Handler.of(
+                        Forget.class,
+                        request -> new Forgotten(
                                 peers.membership()
                                         .forget(
-                                                request.path("host").asText(),
+                                                request.host(),
                                                 config.get().vrrp().nodes(),
-                                                request.path("force").asBoolean()))
-                        .put("fixed", !config.get().peers().agents().isEmpty()));
+                                                request.force()),
+                                !config.get().peers().agents().isEmpty())));
         commands.put("sign", _ -> {
             if (config.get().peers().signAdverts() == HoldfastConfig.SignAdverts.NEVER) {
                 throw new ControlException("the configuration says peers.sign-adverts = never");
             }
             peers.membership().sign();
-            return JsonNodeFactory.instance.objectNode();
+            return new ControlServer.Empty();
         });
-        commands.put("address-allow", request -> {
-            IpAddress address = IpAddress.parse(request.path("address").asText());
+        commands.put("address-allow", Handler.of(Address.class, request -> {
+            IpAddress address = IpAddress.parse(request.address());
             Membership members = peers.membership();
             members.allow(address.toInetAddress(), AddressPermit.routerId(address, config.get(), members.list()));
-            return JsonNodeFactory.instance.objectNode();
-        });
-        commands.put("address-remove", request -> {
-            peers.membership()
-                    .disallow(InetAddress.ofLiteral(request.path("address").asText()));
-            return JsonNodeFactory.instance.objectNode();
-        });
-        commands.put("reload", _ -> toJson(reload.get()));
+            return new ControlServer.Empty();
+        }));
+        commands.put("address-remove", Handler.of(Address.class, request -> {
+            peers.membership().disallow(InetAddress.ofLiteral(request.address()));
+            return new ControlServer.Empty();
+        }));
+        commands.put("reload", _ -> Reloaded.of(reload.get()));
         return commands;
     }
 
-    private static ObjectNode toJson(ReloadResult result) {
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
-        result.faults().forEach(json.putArray("faults")::add);
-        result.warnings().stream().map(ConfigWarning::message).forEach(json.putArray("warnings")::add);
-        return json;
-    }
-
-    private static ObjectNode required(Optional<ObjectNode> status) throws ControlException {
+    private static <T> T required(Optional<T> status) throws ControlException {
         return status.orElseThrow(() -> new ControlException("the agent's event loop does not answer"));
     }
 
@@ -117,14 +137,14 @@ public final class ControlCommands {
                     "a forecast needs the other agents, and this one has no secret; see: holdfast status");
         }
         Placements placements = swarm.status()
-                                .filter(seen -> seen.state() == SwarmState.HAS_LEADER)
+                                .filter(seen -> seen.round().world().engine().is(SwarmState.HAS_LEADER))
                                 .isPresent()
                         && swarm.client().map(DockerPlacements::read).orElse(null)
                                 instanceof ApiReply.Ok<Placements>(Placements read)
                 ? read
                 : null;
         try {
-            return WhatIf.forecast(List.of(lost.split(",", -1)), required(views.all()), placements);
+            return WhatIf.forecast(List.of(lost.split(",", -1)), JsonCodec.tree(required(views.all())), placements);
         } catch (IllegalArgumentException e) {
             throw new ControlException(String.valueOf(e.getMessage()));
         }

@@ -1,12 +1,10 @@
 package dev.holdfast.agent.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.log.LogRateLimiter;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +16,12 @@ import org.slf4j.LoggerFactory;
 /** The agent's side of {@code holdfast handover}: starts the hand-over, waits, and reports the result. */
 public final class HandoverHandler {
     private static final Logger LOG = LoggerFactory.getLogger(HandoverHandler.class);
+
+    /** An instance; empty for all that are MASTER. */
+    public record Request(String instance) {}
+
+    /** What came of one instance. */
+    public record Outcome(String instance, boolean handedOver, String text) {}
 
     private final Function<Optional<String>, CompletableFuture<List<HandOverResult>>> engine;
     private final Runnable handedOver;
@@ -35,17 +39,16 @@ public final class HandoverHandler {
     }
 
     /**
-     * Answers with an object for each instance: its name, {@code handedOver}, and a line for people.
+     * Answers for each instance.
      *
      * @throws ControlException if there is nothing to hand over
      */
-    public JsonNode handle(JsonNode request) throws ControlException, InterruptedException {
-        Optional<String> instance =
-                Optional.of(request.path("instance").asText("")).filter(name -> !name.isEmpty());
+    public List<Outcome> handle(Request request) throws ControlException, InterruptedException {
+        Optional<String> instance = Optional.of(request.instance()).filter(name -> !name.isEmpty());
         LOG.info(
                 "{}Handing over, as asked on the control socket",
                 instance.map(name -> "(" + name + ") ").orElse(""));
-        ArrayNode answer = JsonNodeFactory.instance.arrayNode();
+        List<Outcome> answer = new ArrayList<>();
         for (HandOverResult result : results(instance)) {
             boolean handedOver = result.outcome() == HandOverResult.Outcome.HANDED_OVER;
             if (handedOver) {
@@ -53,12 +56,9 @@ public final class HandoverHandler {
             } else {
                 LOG.warn(LogRateLimiter.ALWAYS, "({}) {}", result.instance(), text(result));
             }
-            answer.addObject()
-                    .put("instance", result.instance())
-                    .put("handedOver", handedOver)
-                    .put("text", text(result));
+            answer.add(new Outcome(result.instance(), handedOver, text(result)));
         }
-        if (answer.valueStream().anyMatch(each -> each.path("handedOver").asBoolean())) {
+        if (answer.stream().anyMatch(Outcome::handedOver)) {
             handedOver.run();
         }
         if (answer.isEmpty()) {

@@ -1,25 +1,28 @@
 package dev.holdfast.agent.commands;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.control.ControlServer;
-import dev.holdfast.agent.status.HealJson;
-import dev.holdfast.swarm.HealStatus;
+import dev.holdfast.agent.status.AgentStatus;
+import dev.holdfast.agent.status.HealReport;
+import dev.holdfast.agent.status.SwarmReport;
+import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.loop.Reconciler;
-import dev.holdfast.swarm.managers.ManagersStatus;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** {@code holdfast heal …}, on the agent's side. */
 public final class HealCommandHandler {
@@ -28,56 +31,61 @@ public final class HealCommandHandler {
             List.of(HealMode.OBSERVE, HealMode.GUARDED, HealMode.QUORUM);
 
     private static final int JOURNAL_LINES = 8;
+    private static final Duration JOURNAL_TIMEOUT = Duration.ofSeconds(2);
 
     private final Supplier<Optional<Reconciler>> healer;
-    private final Supplier<Optional<ManagersStatus>> managers;
+    private final Supplier<Optional<AgentStatus.Healing>> healing;
+    private @Nullable FutureTask<List<HealReport.Line>> reading;
+
+    /** The label of the policy to set. */
+    public record Policy(String policy) {}
 
     /** Both are empty while the Swarm is not watched. */
-    public HealCommandHandler(Supplier<Optional<Reconciler>> healer, Supplier<Optional<ManagersStatus>> managers) {
+    public HealCommandHandler(Supplier<Optional<Reconciler>> healer, Supplier<Optional<AgentStatus.Healing>> healing) {
         this.healer = healer;
-        this.managers = managers;
+        this.healing = healing;
     }
 
     /** The handlers by command name. */
     public Map<String, ControlServer.Handler> handlers() {
         return Map.of(
                 "heal", _ -> status(),
-                "heal-policy", this::setPolicy,
-                "heal-preview",
-                        _ -> new ObjectMapper()
-                                .valueToTree(HealNow.Preview.of(
-                                        requireHealer().orders().preview())),
-                "heal-now",
-                        _ -> new ObjectMapper()
-                                .valueToTree(HealNow.Outcome.of(
-                                        requireHealer().orders().heal())));
+                "heal-policy", ControlServer.Handler.of(Policy.class, this::setPolicy),
+                "heal-preview", _ -> HealNow.Preview.of(requireHealer().orders().preview()),
+                "heal-now", _ -> HealNow.Outcome.of(requireHealer().orders().heal()));
     }
 
-    private JsonNode status() throws ControlException {
-        Optional<Reconciler> running = healer.get();
-        ObjectNode answer = JsonNodeFactory.instance.objectNode();
-        answer.set("swarm", HealJson.swarm(running.map(HealStatus::of)));
-        managers.get().ifPresent(managersStatus -> answer.set("managers", HealJson.managers(managersStatus)));
-        ArrayNode journal = answer.putArray("journal");
-        if (running.isPresent()) {
-            ObjectMapper json = new ObjectMapper();
-            try {
-                for (String line : running.get().journal().tail(JOURNAL_LINES)) {
-                    journal.add(json.readTree(line));
-                }
-            } catch (JsonProcessingException e) {
-                // A crash left an incomplete line. Return the lines before it.
-                return answer;
-            } catch (IOException e) {
-                throw new ControlException("the journal can't be read: " + e.getMessage());
-            }
+    private HealReport status() throws InterruptedException {
+        AgentStatus.Healing now = healing.get().orElse(null);
+        return now == null
+                ? new HealReport(null, null, List.of())
+                : new HealReport(SwarmReport.of(now), SwarmReport.Maintenance.of(now), journal());
+    }
+
+    /** A disk that hangs or fails must not hide the rest. It holds up one thread at most. */
+    private synchronized List<HealReport.Line> journal() throws InterruptedException {
+        if (reading == null || reading.isDone()) {
+            reading = new FutureTask<>(this::readJournal);
+            Thread.ofPlatform().daemon().name("journal-tail").start(reading);
         }
-        return answer;
+        try {
+            return reading.get(JOURNAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            return List.of(
+                    new HealReport.Line(Instant.now(), "journal", "", "", "", "", "", "", "", "it can't be read now"));
+        }
     }
 
-    private JsonNode setPolicy(JsonNode request) throws ControlException {
-        HealMode mode =
-                LabelledEnum.parse(HealMode.class, request.path("policy").asText());
+    private List<HealReport.Line> readJournal() throws IOException, ControlException {
+        List<HealReport.Line> lines = new ArrayList<>();
+        for (String line : requireHealer().journal().tail(JOURNAL_LINES)) {
+            lines.add(JsonCodec.read(line, HealReport.Line.class));
+        }
+        return lines;
+    }
+
+    private SwarmReport setPolicy(Policy request) throws ControlException {
+        HealMode mode = LabelledEnum.parse(HealMode.class, request.policy());
         if (mode == null || !SETTABLE_POLICIES.contains(mode)) {
             throw new ControlException("the policy must be one of "
                     + String.join(
@@ -92,7 +100,7 @@ public final class HealCommandHandler {
                         "policy",
                         "policy " + mode.label() + ", set by an operator; configured: "
                                 + loop.world().settings().configuredPolicy().label());
-        return HealJson.swarm(Optional.of(HealStatus.of(loop)));
+        return SwarmReport.of(healing.get().orElseThrow());
     }
 
     private Reconciler requireHealer() throws ControlException {

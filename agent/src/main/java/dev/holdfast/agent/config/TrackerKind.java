@@ -1,9 +1,9 @@
 package dev.holdfast.agent.config;
 
-import java.util.Locale;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 
 /** What can be tracked. */
-public enum TrackerKind {
+public enum TrackerKind implements LabelledEnum {
     SCRIPT("scripts"),
     INTERFACE("interfaces"),
     CHECK("checks"),
@@ -20,10 +20,5 @@ public enum TrackerKind {
     /** The configuration key for this kind, under {@code vrrp} and under an instance's {@code track}. */
     public String key() {
         return key;
-    }
-
-    /** The singular name in lower case, for status, metrics and logs. */
-    public String label() {
-        return name().toLowerCase(Locale.ROOT);
     }
 }

@@ -1,10 +1,5 @@
 package dev.holdfast.agent.control;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.agent.text.Printable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
@@ -18,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
@@ -30,7 +24,6 @@ public final class ControlClient {
 
     private final Path runDir;
     private final Duration timeout;
-    private final ObjectMapper json = new ObjectMapper();
 
     /** A client of the agent with this run-dir; it waits five seconds for an answer. */
     public ControlClient(Path runDir) {
@@ -52,31 +45,18 @@ public final class ControlClient {
      *
      * @throws ControlException if no agent answers, or it can't do what was asked
      */
-    public JsonNode ask(String command) throws ControlException {
-        return ask(command, Map.of());
+    public <R> R ask(String command, Class<R> result) throws ControlException {
+        return ask(command, new ControlServer.Empty(), result);
     }
 
-    /**
-     * The same for a command with arguments.
-     *
-     * @param arguments by name
-     */
-    public JsonNode ask(String command, Map<String, String> arguments) throws ControlException {
-        ObjectNode message = json.createObjectNode().put("command", command);
-        arguments.forEach(message::put);
-        String request = message + "\n";
+    /** The same for a command with arguments. */
+    public <R> R ask(String command, Record arguments, Class<R> result) throws ControlException {
         Path socket = socketFor(command);
-        JsonNode answer;
         try {
-            JsonNode raw = json.readTree(exchange(socket, request));
-            answer = raw instanceof ObjectNode object ? Printable.json(object) : raw;
-        } catch (JsonProcessingException e) {
-            throw new ControlException("the program at " + socket + " is not a Holdfast agent");
+            return ControlCodec.result(exchange(socket, ControlCodec.request(command, arguments)), result);
+        } catch (IOException e) {
+            throw new ControlException("the program at " + socket + " is not a Holdfast agent of this version");
         }
-        if (!answer.path("ok").asBoolean()) {
-            throw new ControlException(answer.path("error").asText("the agent gave no answer"));
-        }
-        return answer.path("result");
     }
 
     /** Prefers the control socket if this user may use it, because other users can't overload that one. */

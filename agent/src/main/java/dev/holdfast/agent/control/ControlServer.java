@@ -1,10 +1,5 @@
 package dev.holdfast.agent.control;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.holdfast.peer.net.Deadline;
 import dev.holdfast.peer.net.Listener;
 import dev.holdfast.peer.net.NetworkLoop;
@@ -43,27 +38,36 @@ public final class ControlServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlServer.class);
 
-    /** By default, Jackson would cache thousands of field names that clients invent. */
-    private static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder()
-            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-            .build());
-
     /** Carries out one command. */
     @FunctionalInterface
     public interface Handler {
         /**
-         * Answers a request.
+         * Answers a request with a record.
          *
-         * @param request the whole request
+         * @param request its line; {@link #of} reads it
          * @throws ControlException if it can't be done; the message goes to the client
          */
-        JsonNode handle(JsonNode request) throws ControlException, InterruptedException;
+        Object handle(String request) throws ControlException, InterruptedException;
+
+        /** {@return the handler of a command with arguments} */
+        static <Q extends Record> Handler of(Class<Q> type, WithArguments<Q> command) {
+            return request -> command.handle(ControlCodec.arguments(request, type));
+        }
     }
+
+    /** A command whose arguments are a record. */
+    @FunctionalInterface
+    public interface WithArguments<Q> {
+        Object handle(Q arguments) throws ControlException, InterruptedException;
+    }
+
+    /** The arguments or the result of a command that has none. */
+    public record Empty() {}
 
     /** Builds the encoded answer to a request. */
     @FunctionalInterface
     private interface Answerer {
-        byte[] answer(JsonNode request) throws ControlException, InterruptedException;
+        byte[] answer(String request) throws ControlException, InterruptedException;
     }
 
     private final Map<Path, Listener> listeners = new HashMap<>();
@@ -88,7 +92,7 @@ public final class ControlServer implements AutoCloseable {
         Map<String, Answerer> all = new HashMap<>();
         Map<String, Answerer> publicCommands = new HashMap<>();
         handlers.forEach((command, handler) -> {
-            all.put(command, request -> answer(handler.handle(request)));
+            all.put(command, request -> ControlCodec.answer(handler.handle(request)));
             if (PUBLIC_COMMANDS.contains(command)) {
                 publicCommands.put(command, new CachingAnswerer(handler));
             }
@@ -120,10 +124,10 @@ public final class ControlServer implements AutoCloseable {
         }
 
         @Override
-        public synchronized byte[] answer(JsonNode request) throws ControlException, InterruptedException {
+        public synchronized byte[] answer(String request) throws ControlException, InterruptedException {
             byte[] answer = latest;
             if (answer == null || System.nanoTime() - cachedAt > CACHE_NANOS) {
-                answer = ControlServer.answer(handler.handle(request));
+                answer = ControlCodec.answer(handler.handle(request));
                 latest = answer;
                 cachedAt = System.nanoTime();
             }
@@ -158,7 +162,7 @@ public final class ControlServer implements AutoCloseable {
 
             @Override
             public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-                replyOnce(() -> refusal("a request is one line of at most " + MAX_REQUEST + " bytes"));
+                replyOnce(() -> ControlCodec.refusal("a request is one line of at most " + MAX_REQUEST + " bytes"));
             }
 
             // Stops reading. So a client keeps its place until its command ends, and the threads are limited too.
@@ -181,33 +185,18 @@ public final class ControlServer implements AutoCloseable {
 
     private static byte[] answer(Map<String, Answerer> commands, String line) {
         try {
-            JsonNode request = JSON.readTree(line);
-            String command = request.path("command").asText();
+            String command = ControlCodec.command(line);
             Answerer answerer = commands.get(command);
             if (answerer == null) {
                 throw new ControlException("unknown command \"" + command + "\"; this socket accepts: "
                         + String.join(", ", commands.keySet().stream().sorted().toList()));
             }
-            return answerer.answer(request);
+            return answerer.answer(line);
         } catch (ControlException e) {
-            return refusal(String.valueOf(e.getMessage()));
-        } catch (JsonProcessingException e) {
-            return refusal("the request is not JSON");
+            return ControlCodec.refusal(String.valueOf(e.getMessage()));
         } catch (RuntimeException | InterruptedException e) {
             LOG.error("a control command failed", e);
-            return refusal("the agent failed to answer; its log says why");
+            return ControlCodec.refusal("the agent failed to answer; its log says why");
         }
-    }
-
-    private static byte[] answer(JsonNode result) {
-        return line(JsonNodeFactory.instance.objectNode().put("ok", true).set("result", result));
-    }
-
-    private static byte[] refusal(String error) {
-        return line(JsonNodeFactory.instance.objectNode().put("ok", false).put("error", error));
-    }
-
-    private static byte[] line(JsonNode answer) {
-        return (answer + "\n").getBytes(StandardCharsets.UTF_8);
     }
 }

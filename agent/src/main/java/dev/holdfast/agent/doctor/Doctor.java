@@ -1,16 +1,16 @@
 package dev.holdfast.agent.doctor;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.status.HostProblems;
-import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.HostFindings;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.core.finding.Causes;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -48,7 +48,7 @@ public final class Doctor {
 
     private final HoldfastConfig config;
     private final ConfigFix fix;
-    private final List<Problem> findings = new ArrayList<>();
+    private final List<Finding> findings = new ArrayList<>();
     private final List<String> unseen = new ArrayList<>();
     private final HostFacts host = new HostFacts(unseen);
     private int checks;
@@ -71,7 +71,7 @@ public final class Doctor {
      * @param openPorts the commands that open all ports, if something could not be tested
      */
     public record Result(
-            int checks, List<Problem> findings, List<String> unseen, List<String> unmeasured, List<String> openPorts) {
+            int checks, List<Finding> findings, List<String> unseen, List<String> unmeasured, List<String> openPorts) {
         /** Copies the lists. */
         public Result {
             findings = List.copyOf(findings);
@@ -89,7 +89,7 @@ public final class Doctor {
                 : "holdfast init   # asks, and writes it";
         return new Result(
                 1,
-                List.of(new Problem(
+                List.of(new Finding(
                         Code.CONFIGURATION_MISSING,
                         file.toString(),
                         "there is no " + file + ", and no other file was given with -c",
@@ -113,7 +113,7 @@ public final class Doctor {
             LoadedConfig loaded,
             Path file,
             boolean hocon,
-            Optional<JsonNode> agents,
+            Optional<ClusterReport> agents,
             ControlClient agent,
             Consumer<String> progress)
             throws InterruptedException {
@@ -136,20 +136,18 @@ public final class Doctor {
                 agents.isPresent() ? doctor.packets(agent) : List.of("packets between the hosts: no agent runs here");
         if (agents.isPresent()) {
             progress.accept("the status of the agents");
-            doctor.add(ofAgents(agents.get()).stream()
+            doctor.add(agents.get()
+                    .findings()
                     // This host's file was checked above, with better commands.
-                    .filter(problem -> problem.kind() == Code.CONFIGURATION_REFUSED
-                            || !problem.remedy().equals("holdfast check " + file))
+                    .filter(problem -> problem.code() == Code.CONFIGURATION_REFUSED
+                            || !problem.remedy().contains("holdfast check " + file))
                     .toList());
         } else {
             doctor.unseen.add("the other agents: no agent runs here that could ask them");
         }
         return new Result(
                 doctor.checks,
-                doctor.findings.stream()
-                        .distinct()
-                        .sorted((a, b) -> a.kind().severity().compareTo(b.kind().severity()))
-                        .toList(),
+                Causes.fold(doctor.findings),
                 doctor.unseen.stream().distinct().toList(),
                 unmeasured,
                 unmeasured.isEmpty() ? List.of() : FirewallAdvice.openAll(config));
@@ -159,8 +157,7 @@ public final class Doctor {
     private List<String> packets(ControlClient agent) {
         progress.accept("packets to and from the other hosts");
         try {
-            FirewallProbes.Report report =
-                    new ObjectMapper().convertValue(agent.ask("probe"), FirewallProbes.Report.class);
+            FirewallProbes.Report report = agent.ask("probe", FirewallProbes.Report.class);
             Map<String, String> outputs = new HashMap<>();
             FirewallAdvice advice = new FirewallAdvice(command -> outputs.computeIfAbsent(command, this::output));
             add(report.lost().stream().map(advice::problem).toList());
@@ -180,17 +177,13 @@ public final class Doctor {
     }
 
     /** Only the problems that the agents report, for a user who may not read the configuration. */
-    public static Result ofAgentsAlone(JsonNode agents) {
+    public static Result ofAgentsAlone(ClusterReport agents) {
         return new Result(
                 1,
-                ofAgents(agents),
+                agents.problems(),
                 List.of("everything else: this user may not read the configuration"),
                 List.of("packets between the hosts: that needs sudo"),
                 List.of());
-    }
-
-    private static List<Problem> ofAgents(JsonNode agents) {
-        return Problem.read(agents.path("problems"));
     }
 
     private void warnings(LoadedConfig loaded) {
@@ -206,14 +199,14 @@ public final class Doctor {
                     default -> true;
                 })
                 .toList();
-        List<Problem> found = HostProblems.ofWarnings(all, fix.file().toString());
+        List<Finding> found = HostFindings.ofWarnings(all, fix.file().toString());
         add(found);
         if (all.size() > found.size()) {
             unseen.add((all.size() - found.size()) + " notes on the configuration: holdfast check " + fix.file());
         }
     }
 
-    private void add(List<Problem> found) {
+    private void add(List<Finding> found) {
         checks++;
         findings.addAll(found);
     }
@@ -223,7 +216,7 @@ public final class Doctor {
                 config.vrrp().specs().stream().anyMatch(spec -> spec.authentication() instanceof Authentication.Pass);
         add(
                 password && HostFacts.permits(file, READ)
-                        ? List.of(new Problem(
+                        ? List.of(new Finding(
                                 Code.PASSWORD_READABLE,
                                 file.toString(),
                                 "everybody may read " + file + ", which holds a password",
@@ -245,19 +238,19 @@ public final class Doctor {
         if (!Files.exists(socket) && !expectsDocker()) {
             unseen.add("Docker: it is not installed; it will be watched when it comes");
         } else if (!Files.exists(socket)) {
-            add(List.of(new Problem(
+            add(List.of(new Finding(
                     Code.DOCKER_SOCKET_MISSING,
                     socket.toString(),
                     "the Swarm is watched, and " + socket + " is not there",
                     "systemctl start docker")));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
-            add(List.of(new Problem(
+            add(List.of(new Finding(
                     Code.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "this user may not use " + socket,
                     "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
         } else if (!answers(socket)) {
-            add(List.of(new Problem(
+            add(List.of(new Finding(
                     Code.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "the Swarm is watched, and Docker does not run: nobody listens at " + socket,

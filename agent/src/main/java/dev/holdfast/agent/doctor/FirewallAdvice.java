@@ -1,8 +1,8 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.agent.status.Problem;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -27,17 +27,17 @@ final class FirewallAdvice {
         this.output = output;
     }
 
-    Problem problem(FirewallProbes.Lost lost) {
+    Finding problem(FirewallProbes.Lost lost) {
         String packets = lost.traffic().text() + " from " + lost.from();
         if (lost.traffic().large() && !lost.atSender()) {
-            return new Problem(
+            return new Finding(
                     Code.LARGE_PACKETS_LOST,
                     lost.address(),
                     packets + " do not reach " + lost.to() + ", but small ones do",
                     "ip link show   # on both: the MTU must be the same, and the network between them must carry it");
         }
         String host = lost.atSender() ? lost.from() : lost.to();
-        return new Problem(
+        return new Finding(
                 Code.FIREWALL_DROPS,
                 lost.address(),
                 packets + " do not reach " + lost.to() + ": the firewall of " + host

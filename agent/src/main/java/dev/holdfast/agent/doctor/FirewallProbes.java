@@ -1,10 +1,7 @@
 package dev.holdfast.agent.doctor;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.agent.status.SharedAddresses;
+import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -71,8 +68,8 @@ public final class FirewallProbes {
     }
 
     /** Measures both directions to each host in {@code status --all}. Blocks for some seconds. */
-    public ObjectNode measure(JsonNode all, Peers peers) {
-        return new ObjectMapper().valueToTree(new Measurement(plan(), peers).run(all));
+    public Report measure(ClusterReport all, Peers peers) {
+        return new Measurement(plan(), peers).run(all);
     }
 
     /** Answers another agent. */
@@ -129,7 +126,7 @@ public final class FirewallProbes {
     }
 
     /** What did not arrive, and what could not be measured. */
-    record Report(List<Lost> lost, List<String> unmeasured) {}
+    public record Report(List<Lost> lost, List<String> unmeasured) {}
 
     /**
      * A packet that did not arrive.
@@ -203,7 +200,7 @@ public final class FirewallProbes {
             this.peers = peers;
         }
 
-        Report run(JsonNode all) {
+        Report run(ClusterReport all) {
             List<InstanceSpec> specs = plan.config().vrrp().specs();
             if (peers.isOff()) {
                 return new Report(
@@ -219,8 +216,8 @@ public final class FirewallProbes {
                     .toList();
             try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
                 // Include hosts that sent no status: a small answer may pass where a large one does not.
-                all.path("agents").valueStream().skip(1).forEach(agent -> {
-                    String name = SharedAddresses.hostName(agent);
+                all.others().forEach(agent -> {
+                    String name = agent.name();
                     threads.execute(() -> measureHost(name, addresses(agent)));
                     linkLocal.forEach(peer -> threads.execute(() -> measureHost(name, List.of(peer))));
                 });
@@ -239,13 +236,10 @@ public final class FirewallProbes {
                     lost.stream().sorted(Comparator.comparing(Lost::address)).toList(), List.copyOf(unmeasured));
         }
 
-        private List<InetAddress> addresses(JsonNode agent) {
-            return Stream.concat(
-                            Stream.of(agent.path("address")),
-                            agent.at("/status/addresses").valueStream())
+        private List<InetAddress> addresses(ClusterReport.Agent agent) {
+            return agent.addresses().stream()
                     // A scope names an interface of the other host.
-                    .flatMap(text -> Stream.ofNullable(
-                            AdvertiseAddress.literal(text.asText().replaceFirst("%.*", ""))))
+                    .flatMap(text -> Stream.ofNullable(AdvertiseAddress.literal(text.replaceFirst("%.*", ""))))
                     .filter(plan::allows)
                     .limit(MAX_ADDRESSES)
                     .toList();

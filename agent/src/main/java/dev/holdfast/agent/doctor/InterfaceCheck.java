@@ -1,7 +1,7 @@
 package dev.holdfast.agent.doctor;
 
-import dev.holdfast.agent.status.Problem;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -28,13 +28,13 @@ final class InterfaceCheck {
      *
      * @param virtual the virtual addresses of all instances; they do not count as the host's own
      */
-    static List<Problem> card(InstanceSpec spec, List<InterfaceInfo> cards, Set<IpAddress> virtual, ConfigFix fix) {
+    static List<Finding> card(InstanceSpec spec, List<InterfaceInfo> cards, Set<IpAddress> virtual, ConfigFix fix) {
         String name = spec.interfaceName();
         Optional<InterfaceInfo> found =
                 cards.stream().filter(card -> card.name().equals(name)).findFirst();
         if (found.isEmpty()) {
             String others = cards.stream().map(InterfaceInfo::name).collect(Collectors.joining(", "));
-            return List.of(new Problem(
+            return List.of(new Finding(
                     Code.INTERFACE_MISSING,
                     name,
                     spec.name() + ": this host has no interface " + name + "; it has " + others,
@@ -42,20 +42,20 @@ final class InterfaceCheck {
         }
         InterfaceInfo card = found.get();
         if (!card.up()) {
-            return List.of(new Problem(
+            return List.of(new Finding(
                     Code.INTERFACE_DOWN,
                     name,
                     spec.name() + ": the interface " + name + " is down",
                     "ip link set " + name + " up"));
         }
         if (!card.carrier()) {
-            return List.of(new Problem(
+            return List.of(new Finding(
                     Code.NO_CARRIER,
                     name,
                     spec.name() + ": the interface " + name + " has no link; check the cable and the switch",
                     "ip link show " + name));
         }
-        List<Problem> findings = new ArrayList<>();
+        List<Finding> findings = new ArrayList<>();
         for (VipAddress vip : spec.addresses()) {
             if (spec.deviceOf(vip).equals(name)) {
                 prefix(spec, vip, card, virtual, fix).ifPresent(findings::add);
@@ -64,7 +64,7 @@ final class InterfaceCheck {
         return List.copyOf(findings);
     }
 
-    private static Optional<Problem> prefix(
+    private static Optional<Finding> prefix(
             InstanceSpec spec, VipAddress vip, InterfaceInfo card, Set<IpAddress> virtual, ConfigFix fix) {
         List<VipAddress> sameSubnet = card.addresses().stream()
                 .filter(address -> !virtual.contains(address.address()))
@@ -73,7 +73,7 @@ final class InterfaceCheck {
         if (sameSubnet.isEmpty()) {
             return vip.address().isLinkLocal()
                     ? Optional.empty()
-                    : Optional.of(new Problem(
+                    : Optional.of(new Finding(
                             Code.NO_ADDRESS_IN_PREFIX,
                             spec.name(),
                             spec.name() + ": " + card.name() + " has no address of its own in the network of " + vip,
@@ -85,7 +85,7 @@ final class InterfaceCheck {
             return Optional.empty();
         }
         VipAddress own = sameSubnet.getFirst();
-        return Optional.of(new Problem(
+        return Optional.of(new Finding(
                 Code.PREFIX_MISMATCH,
                 spec.name(),
                 spec.name() + ": the virtual address is " + vip + ", and " + card.name() + " has " + own
@@ -94,13 +94,13 @@ final class InterfaceCheck {
     }
 
     /** What the virtual addresses do to other programs on this host. */
-    static List<Problem> sideEffects(
+    static List<Finding> sideEffects(
             InstanceSpec spec, List<InterfaceInfo> cards, Set<IpAddress> virtual, ConfigFix fix) {
         if (spec.priority() == RouterSettings.OWNER_PRIORITY) {
             // The addresses are the host's own.
             return List.of();
         }
-        List<Problem> findings = new ArrayList<>();
+        List<Finding> findings = new ArrayList<>();
         for (VipAddress vip : Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
                 .toList()) {
             String device = spec.deviceOf(vip);
@@ -127,8 +127,8 @@ final class InterfaceCheck {
         return List.copyOf(findings);
     }
 
-    private static Problem isSource(VipAddress vip, IpAddress own, String device) {
-        return new Problem(
+    private static Finding isSource(VipAddress vip, IpAddress own, String device) {
+        return new Finding(
                 Code.VIP_IS_SOURCE,
                 vip.address().toString(),
                 "this host's own connections start from the virtual address " + vip.address()
@@ -138,8 +138,8 @@ final class InterfaceCheck {
                         + "   # the agent puts it back at once. As a /32 it is never the source");
     }
 
-    private static Problem lifetimeAdvertised(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
-        return new Problem(
+    private static Finding lifetimeAdvertised(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
+        return new Finding(
                 Code.VIP_LIFETIME_ADVERTISED,
                 vip.address().toString(),
                 spec.name() + ": " + vip + " is the only address of its prefix here, and has a lifetime of "
@@ -156,10 +156,10 @@ final class InterfaceCheck {
      *
      * @param masterOf the bridge or bond that an interface is a port of
      */
-    static List<Problem> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, ConfigFix fix) {
+    static List<Finding> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, ConfigFix fix) {
         String name = spec.interfaceName();
         return masterOf.apply(name).stream()
-                .map(master -> new Problem(
+                .map(master -> new Finding(
                         Code.INTERFACE_IS_PORT,
                         name,
                         spec.name() + ": " + name + " is a port of " + master + ", which receives all its packets",
@@ -168,10 +168,10 @@ final class InterfaceCheck {
     }
 
     /** Access points send multicast only once, and drop frames that have a second MAC address. */
-    static List<Problem> wireless(InstanceSpec spec, ConfigFix fix) {
+    static List<Finding> wireless(InstanceSpec spec, ConfigFix fix) {
         String start = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
         if (spec.virtualMac().isPresent()) {
-            return List.of(new Problem(
+            return List.of(new Finding(
                     Code.WIFI_SETTINGS,
                     spec.interfaceName(),
                     start + "where a virtual MAC does not work",
@@ -179,7 +179,7 @@ final class InterfaceCheck {
         }
         if (spec.transport() instanceof Transport.Multicast
                 && spec.downTimerAdverts() <= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS) {
-            return List.of(new Problem(
+            return List.of(new Finding(
                     Code.WIFI_SETTINGS,
                     spec.interfaceName(),
                     start

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.doctor;
 
-import dev.holdfast.agent.status.Problem;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -20,10 +20,10 @@ final class OtherRoutersCheck {
     private OtherRoutersCheck() {}
 
     /** Whether others use the instance's id for other addresses, or two hosts are MASTER of it. */
-    static List<Problem> adverts(InstanceSpec spec, Collection<ObservedAdvert> heard, ConfigFix fix) {
+    static List<Finding> adverts(InstanceSpec spec, Collection<ObservedAdvert> heard, ConfigFix fix) {
         int id = spec.virtualRouterId();
         Set<IpAddress> own = spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
-        List<Problem> findings = new ArrayList<>();
+        List<Finding> findings = new ArrayList<>();
         Set<IpAddress> foreignRouters = new TreeSet<>();
         Set<IpAddress> foreignAddresses = new TreeSet<>();
         Set<IpAddress> masters = new TreeSet<>();
@@ -44,7 +44,7 @@ final class OtherRoutersCheck {
         }
         if (!foreignRouters.isEmpty()) {
             findings.add(
-                    new Problem(
+                    new Finding(
                             Code.VRID_IN_USE,
                             spec.name(),
                             spec.name() + ": " + joined(foreignRouters) + " uses the virtual router id " + id + " on "
@@ -53,7 +53,7 @@ final class OtherRoutersCheck {
                                     + "   # on all hosts; stop the BACKUPs first and start them last, or two hosts hold the address"));
         }
         if (masters.size() > 1) {
-            findings.add(new Problem(
+            findings.add(new Finding(
                     Code.TWO_MASTERS,
                     spec.name(),
                     spec.name() + ": " + joined(masters)
@@ -79,12 +79,12 @@ final class OtherRoutersCheck {
     }
 
     /** Whether a keepalived that is stopped now will claim the same virtual router or address after a boot. */
-    static List<Problem> keepalivedAfterBoot(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
+    static List<Finding> keepalivedAfterBoot(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
         List<IpAddress> own = spec.addresses().stream().map(VipAddress::address).toList();
         return ofKeepalived.stream()
                 .filter(other -> isSameRouter(spec, other)
                         || other.addresses().stream().map(VipAddress::address).anyMatch(own::contains))
-                .map(other -> new Problem(
+                .map(other -> new Finding(
                         Code.KEEPALIVED_BESIDE,
                         spec.name(),
                         spec.name() + ": keepalived is still enabled; after the next boot its instance " + other.name()
@@ -100,11 +100,11 @@ final class OtherRoutersCheck {
     }
 
     /** Whether a keepalived on this host runs the same virtual router. */
-    static List<Problem> keepalived(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
+    static List<Finding> keepalived(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
         return ofKeepalived.stream()
                 .filter(other -> isSameRouter(spec, other))
                 .map(
-                        other -> new Problem(
+                        other -> new Finding(
                                 Code.KEEPALIVED_BESIDE,
                                 spec.name(),
                                 spec.name() + ": a keepalived on this host runs the virtual router id "

@@ -6,8 +6,8 @@ import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.UnsafeScriptPath;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
-import dev.holdfast.agent.status.Problem;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +35,7 @@ final class ScriptCheck {
     private record Run(String name, Command command, Optional<String> user, ScriptWritePolicy writers) {}
 
     /** Checks each script and hook, and its user. {@code findings} gets the result of each check. */
-    static void all(HoldfastConfig config, Consumer<List<Problem>> findings) {
+    static void all(HoldfastConfig config, Consumer<List<Finding>> findings) {
         Host host = Host.ofThisHost();
         Stream<Run> scripts = config.vrrp().scripts().stream()
                 .map(script ->
@@ -62,11 +62,11 @@ final class ScriptCheck {
         }
     }
 
-    private static List<Problem> user(String name, String user, Host host) {
+    private static List<Finding> user(String name, String user, Host host) {
         if (host.hasUser(user)) {
             return List.of();
         }
-        return List.of(new Problem(
+        return List.of(new Finding(
                 Code.USER_UNKNOWN,
                 name,
                 name + " is configured to run as " + user + ", a user that this host does not have",
@@ -76,17 +76,17 @@ final class ScriptCheck {
     }
 
     /** Returns the program's first problem, if any. */
-    static List<Problem> check(Program program) {
+    static List<Finding> check(Program program) {
         String path = program.path().toString();
         if (!program.exists()) {
-            return List.of(new Problem(Code.SCRIPT_MISSING, path, "this host has no file " + path, "ls -l " + path));
+            return List.of(new Finding(Code.SCRIPT_MISSING, path, "this host has no file " + path, "ls -l " + path));
         }
         if (!program.executable()) {
             return List.of(
-                    new Problem(Code.SCRIPT_NOT_EXECUTABLE, path, path + " is not executable", "chmod +x " + path));
+                    new Finding(Code.SCRIPT_NOT_EXECUTABLE, path, path + " is not executable", "chmod +x " + path));
         }
         return program.writable().stream()
-                .map(found -> new Problem(
+                .map(found -> new Finding(
                         Code.SCRIPT_WRITABLE_BY_OTHERS, path, found.consequence(program.writers()), found.remedy()))
                 .toList();
     }

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.doctor;
 
-import dev.holdfast.agent.status.Problem;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
@@ -29,11 +29,11 @@ final class SystemSettingsCheck {
      * @param effective the set of capabilities, a bit each
      * @param realTime whether the event loop is to be scheduled in real time
      */
-    static List<Problem> capabilities(long effective, boolean realTime) {
-        List<Problem> findings = new ArrayList<>();
+    static List<Finding> capabilities(long effective, boolean realTime) {
+        List<Finding> findings = new ArrayList<>();
         REQUIRED_CAPABILITIES.forEach((name, bit) -> {
             if ((effective >>> bit & 1) == 0) {
-                findings.add(new Problem(
+                findings.add(new Finding(
                         Code.CAPABILITY_MISSING,
                         name,
                         "this process lacks " + name + ", without which the agent can't run",
@@ -41,7 +41,7 @@ final class SystemSettingsCheck {
             }
         });
         if (realTime && (effective >>> SYS_NICE & 1) == 0) {
-            findings.add(new Problem(
+            findings.add(new Finding(
                     Code.REAL_TIME_REFUSED,
                     "CAP_SYS_NICE",
                     "this process lacks CAP_SYS_NICE: without it the agent gets no real-time scheduling, and may be late "
@@ -56,26 +56,26 @@ final class SystemSettingsCheck {
      *
      * @param sysctl the value of a setting, for example of {@code net.ipv4.conf.all.arp_ignore}; empty if there is none
      */
-    static List<Problem> kernel(InstanceSpec spec, Function<String, Optional<String>> sysctl) {
+    static List<Finding> kernel(InstanceSpec spec, Function<String, Optional<String>> sysctl) {
         String name = spec.interfaceName();
         // sysctl(8) writes the dot of a name such as eth0.100 as a slash.
         String nameInKey = name.replace('.', '/');
         if (spec.family() == IpFamily.IPV6) {
             String key = "net.ipv6.conf." + nameInKey + ".disable_ipv6";
             return sysctl.apply(key).filter("1"::equals).stream()
-                    .map(_ -> new Problem(
+                    .map(_ -> new Finding(
                             Code.KERNEL_SETTING,
                             name,
                             spec.name() + ": IPv6 is turned off on " + name,
                             "sysctl -w " + key + "=0"))
                     .toList();
         }
-        List<Problem> findings = new ArrayList<>();
+        List<Finding> findings = new ArrayList<>();
         // The kernel uses the larger of the two values. With 8 it answers no ARP requests.
         for (String which : List.of("all", nameInKey)) {
             String key = "net.ipv4.conf." + which + ".arp_ignore";
             if (sysctl.apply(key).filter("8"::equals).isPresent()) {
-                findings.add(new Problem(
+                findings.add(new Finding(
                         Code.KERNEL_SETTING,
                         name,
                         spec.name() + ": " + key + " is 8, so this host answers no ARP request for its addresses",
@@ -91,7 +91,7 @@ final class SystemSettingsCheck {
      * @param link the interface's state file, {@code KEY=value} lines
      * @param network the interface's .network file, with drop-ins
      */
-    static List<Problem> networkd(String interfaceName, String link, String network) {
+    static List<Finding> networkd(String interfaceName, String link, String network) {
         Optional<String> file = value(link, "NETWORK_FILE");
         boolean managed =
                 value(link, "ADMIN_STATE").filter("configured"::equals).isPresent();
@@ -100,7 +100,7 @@ final class SystemSettingsCheck {
         }
         String name = file.get().substring(file.get().lastIndexOf('/') + 1);
         String folder = "/etc/systemd/network/" + name + ".d";
-        return List.of(new Problem(
+        return List.of(new Finding(
                 Code.NETWORKD_REMOVES_ADDRESS,
                 interfaceName,
                 "systemd-networkd manages " + interfaceName + " by " + file.get()

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.heal;
 
+import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.vrrp.ArpProbes;
 import dev.holdfast.agent.vrrp.MasterStateTracker;
-import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.config.ManagersConfig;
@@ -27,7 +27,6 @@ import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
-import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.swarm.once.PartitionTieBreaker;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
@@ -43,7 +42,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Predicate;
@@ -162,8 +160,15 @@ public final class SwarmSupervisor implements AutoCloseable {
     }
 
     /** The state and plan of healing; empty if the Swarm is not watched. */
-    public Optional<HealStatus> status() {
-        return healer().map(HealStatus::of);
+    public Optional<AgentStatus.Healing> status() {
+        return Optional.ofNullable(running).map(now -> {
+            Reconciler loop = now.healer().loop();
+            return new AgentStatus.Healing(
+                    loop.round(),
+                    loop.journal().counts(),
+                    loop.refusals(),
+                    now.once().status());
+        });
     }
 
     /** Whether nothing suggests that this host has Docker: no socket, no other engine configured, and never a Swarm. */
@@ -173,11 +178,6 @@ public final class SwarmSupervisor implements AutoCloseable {
                                 && world.settings().swarm().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
                         .isPresent()
                 && Files.notExists(Path.of(SwarmConfig.DEFAULT_DOCKER_HOST.getPath()));
-    }
-
-    // TEMPORARY
-    public Optional<ManagersStatus> managers() {
-        return once().map(keeper -> new ManagersStatus(ManagersConfig.defaults().mode(), 0, keeper.status(), Map.of()));
     }
 
     /** Answers another agent's request about the Swarm. */

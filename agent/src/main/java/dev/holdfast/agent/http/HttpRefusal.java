@@ -1,9 +1,9 @@
 package dev.holdfast.agent.http;
 
-import java.util.Locale;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 
 /** Why the server refused an HTTP client. */
-public enum HttpRefusal {
+public enum HttpRefusal implements LabelledEnum {
     /** The connection limit is reached, and the client's network has the most connections. */
     TOO_MANY_CONNECTIONS("too many connections are open"),
     /** The client read the response too slowly, so the server closed the connection. */
@@ -17,11 +17,6 @@ public enum HttpRefusal {
 
     HttpRefusal(String text) {
         this.text = text;
-    }
-
-    /** The name in answers, logs and metrics, for example {@code too-many-connections}. */
-    public String label() {
-        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /** The reason in words. */

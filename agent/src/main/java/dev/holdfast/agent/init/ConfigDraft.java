@@ -1,9 +1,8 @@
 package dev.holdfast.agent.init;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.agent.config.HoconLoader;
 import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.peer.ClusterSecret;
@@ -53,7 +52,7 @@ public final class ConfigDraft implements AutoCloseable {
     public void set(String key, Object value) {
         String start = "holdfast." + key + " = ";
         // JSON is valid HOCON.
-        JsonNode json = new ObjectMapper().valueToTree(value);
+        String json = JsonCodec.write(value);
         text = text.replaceAll("(?m)^" + Pattern.quote(start) + ".*[\"\\]]\n", "") + start + json + "\n";
     }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.metrics;
 
 import dev.holdfast.agent.status.AgentStatus;
-import dev.holdfast.agent.status.Problem;
+import dev.holdfast.swarm.core.finding.Finding;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 /** The registry with all meters. Each scrape sets them from one {@link AgentStatus}. */
 public final class AgentMetrics {
     private final Supplier<Optional<AgentStatus>> source;
-    private final Supplier<Optional<List<Problem>>> betweenHosts;
+    private final Supplier<Optional<List<Finding>>> betweenHosts;
     private final List<Consumer<Scrape>> updates = new ArrayList<>();
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
@@ -33,7 +33,7 @@ public final class AgentMetrics {
      */
     public AgentMetrics(
             Supplier<Optional<AgentStatus>> source,
-            Supplier<Optional<List<Problem>>> betweenHosts,
+            Supplier<Optional<List<Finding>>> betweenHosts,
             BooleanSupplier keepalivedNames) {
         this.betweenHosts = betweenHosts;
         this.source = source;
@@ -45,7 +45,6 @@ public final class AgentMetrics {
         bind(new VrrpMeters(), Scrape::status);
         bind(new TrackerAndHookMeters(), Scrape::status);
         bind(new HealMeters(), scrape -> scrape.status().flatMap(AgentStatus::swarm));
-        bind(new ManagerMeters(), scrape -> scrape.status().flatMap(AgentStatus::managers));
         bind(new PeerMeters(), scrape -> scrape.status().map(AgentStatus::peers));
         bind(new KeepalivedExporterMeters(), scrape -> Optional.of(scrape).filter(_ -> keepalivedNames.getAsBoolean()));
     }

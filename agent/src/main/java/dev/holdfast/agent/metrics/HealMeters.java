@@ -1,53 +1,68 @@
 package dev.holdfast.agent.metrics;
 
-import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.core.cluster.Outage;
+import dev.holdfast.agent.status.AgentStatus.Healing;
+import dev.holdfast.agent.status.SwarmReport;
+import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.data.Outage;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
-import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.once.OnceKeeper;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The Swarm as this node sees it, and healing. */
-final class HealMeters extends SnapshotMeters<HealStatus> {
+final class HealMeters extends SnapshotMeters<Healing> {
+    /** The actions for services that run but are not reached. Every other one counts as a repair. */
+    private static final Set<Action> CURES = EnumSet.of(
+            Action.RESTART_ENGINE,
+            Action.REVIVE_NETWORK,
+            Action.START_NODE,
+            Action.START_CONTAINER,
+            Action.START_SERVICE,
+            Action.RECONNECT,
+            Action.REMOVE_LINK);
+
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(
-                registry,
-                "holdfast.swarm.state",
-                "1 for the state that this node sees, 0 for others",
-                heal -> each("state", List.of(SwarmState.values()), SwarmState::name, Map.of(heal.state(), 1L)));
-        counter(
-                registry,
-                "holdfast.swarm.force",
-                "Calls of force-new-cluster",
-                heal -> each("result", List.of(ForceResult.values()), ForceResult::label, heal.forces()));
+        gauge(registry, "holdfast.swarm.state", "1 for the state that this node sees, 0 for others", HealMeters::state);
+        counter(registry, "holdfast.swarm.force", "Calls of force-new-cluster", heal -> calls(heal, Action.FORCE));
         counter(
                 registry,
                 "holdfast.swarm.heal.refusals",
-                "Refusals to heal",
-                heal -> each("reason", Reason.HEAL_REFUSALS, Reason::label, heal.refusals()));
+                "Refusals of all rules",
+                heal -> each("reason", List.of(Reason.values()), Reason::label, heal.refusals()));
         gauge(
                 registry,
                 "holdfast.swarm.managers",
                 "Managers of the Swarm as last known",
-                heal -> one(heal.managers().size()));
+                heal -> one(quorum(heal).members()));
         gauge(
                 registry,
                 "holdfast.swarm.managers.reachable",
                 "Managers that the leader can reach",
-                heal -> one(heal.managers().stream()
-                        .filter(manager -> manager.reachability().equals("reachable"))
-                        .count()));
+                heal -> one(quorum(heal).votes()));
+        gauge(
+                registry,
+                "holdfast.swarm.managers.wanted",
+                "Wanted number of managers; 0 if Holdfast does not maintain it",
+                heal -> one(SwarmReport.Maintenance.of(heal).wanted()));
         gauge(
                 registry,
                 "holdfast.swarm.heal.plan",
                 "1, with the current healing plan and its reason",
-                heal -> one(1, "plan", heal.plan().kind(), "reason", heal.plan().reasonLabel()));
+                HealMeters::plan);
         gauge(
                 registry,
                 "holdfast.swarm.services.missing",
@@ -68,25 +83,57 @@ final class HealMeters extends SnapshotMeters<HealStatus> {
                 "holdfast.swarm.cures",
                 "Repairs of services that run but are not reachable",
                 HealMeters::cures);
+        counter(registry, "holdfast.swarm.repairs", "All other calls that change the Swarm", HealMeters::repairs);
+        gauge(registry, "holdfast.swarm.once.tasks", "Tasks here that must not run twice", HealMeters::once);
     }
 
-    private static Stream<ServiceHealth> services(HealStatus heal) {
-        return Optional.ofNullable(heal.services()).filter(ServiceHealth::isKnown).stream();
+    private static Stream<Row> state(Healing heal) {
+        return Stream.of(SwarmState.values())
+                .map(state -> row(heal.round().world().engine().is(state) ? 1 : 0, "state", state.name()));
     }
 
-    private static Stream<Row> missing(HealStatus heal) {
-        ServiceHealth services = heal.services();
-        if (services != null && services.isKnown()) {
-            return one(services.missing().size());
+    private static Stream<Row> plan(Healing heal) {
+        Plan plan = heal.round().plan(Rules.FORCE);
+        return one(1, "plan", plan.kind(), "reason", plan.reasonLabel());
+    }
+
+    private static Quorum quorum(Healing heal) {
+        return Quorum.reached(heal.round().world().managers());
+    }
+
+    private static Stream<ServiceHealth> services(Healing heal) {
+        return ServiceHealth.of(heal.round().world()).filter(ServiceHealth::isKnown).stream();
+    }
+
+    private static Stream<Row> missing(Healing heal) {
+        World world = heal.round().world();
+        if (world.engine().is(SwarmState.NO_LEADER)) {
+            return Stream.of(Outage.of(world, world.engine().leaderSeen()))
+                    .filter(Outage::known)
+                    .map(outage -> row(outage.missing().size()));
         }
-        Outage outage = heal.outage();
-        return outage != null && outage.known() ? one(outage.missing().size()) : Stream.empty();
+        return services(heal).map(services -> row(services.missing().size()));
     }
 
-    private static Stream<Row> cures(HealStatus heal) {
-        return HealStatus.CURES.stream().map(action -> {
-            HealStatus.Count count = heal.cures().getOrDefault(action, HealStatus.Count.NONE);
-            return row(count.succeeded() + count.failed(), "action", action.label());
-        });
+    private static Stream<Row> calls(Healing heal, Action action) {
+        Map<Result, Long> results = heal.results(action);
+        return each("result", results.keySet(), Result::label, results);
+    }
+
+    private static Stream<Row> cures(Healing heal) {
+        return CURES.stream()
+                .map(action -> row(calls(heal, action).mapToLong(Row::value).sum(), "action", action.label()));
+    }
+
+    private static Stream<Row> repairs(Healing heal) {
+        return Stream.of(Action.values())
+                .filter(action -> action != Action.FORCE && !CURES.contains(action))
+                .flatMap(action -> calls(heal, action).map(row -> row.and(Tags.of("action", action.label()))));
+    }
+
+    private static Stream<Row> once(Healing heal) {
+        Map<OnceKeeper.State, Long> tasks =
+                heal.once().stream().collect(Collectors.groupingBy(OnceKeeper.Guarded::state, Collectors.counting()));
+        return each("state", List.of(OnceKeeper.State.values()), OnceKeeper.State::label, tasks);
     }
 }

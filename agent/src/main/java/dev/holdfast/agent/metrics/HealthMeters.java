@@ -1,10 +1,9 @@
 package dev.holdfast.agent.metrics;
 
 import dev.holdfast.agent.status.AgentStatus;
-import dev.holdfast.agent.status.ClusterProblems;
-import dev.holdfast.agent.status.HostProblems;
-import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.status.HostFindings;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
 import java.util.List;
@@ -24,12 +23,13 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
                 scrape -> scrape.status().stream().flatMap(status -> problems(status, scrape.betweenHosts())));
     }
 
-    private static Stream<Row> problems(AgentStatus status, Optional<List<Problem>> between) {
+    private static Stream<Row> problems(AgentStatus status, Optional<List<Finding>> between) {
         Map<Code, Long> counts = new EnumMap<>(Code.class);
-        HostProblems.KINDS.forEach(kind -> counts.put(kind, 0L));
-        between.ifPresent(_ -> ClusterProblems.KINDS.forEach(kind -> counts.put(kind, 0L)));
-        Stream.concat(HostProblems.of(status).stream(), between.orElse(List.of()).stream())
-                .forEach(found -> counts.merge(found.kind(), 1L, Long::sum));
+        Stream.of(Code.values())
+                .filter(code -> code.scope() != Code.Scope.DOCTOR)
+                .forEach(code -> counts.put(code, 0L));
+        Stream.concat(HostFindings.of(status).stream(), between.orElse(List.of()).stream())
+                .forEach(found -> counts.merge(found.code(), 1L, Long::sum));
         Stream.Builder<Row> rows = Stream.builder();
         counts.forEach((kind, count) -> rows.add(
                 row(count, "code", kind.label(), "severity", kind.severity().label())));

@@ -3,7 +3,6 @@ package dev.holdfast.agent.metrics;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.peer.PeerRefusal;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.List;
 import java.util.stream.Stream;
 
 /** The channel between agents. */
@@ -26,7 +25,13 @@ final class PeerMeters extends SnapshotMeters<PeersStatus> {
                 "holdfast.peers.refused",
                 "Connections and messages of other agents that were refused",
                 peers -> peers.on()
-                        ? each("reason", List.of(PeerRefusal.values()), PeerRefusal::label, peers.refused())
+                        ? each(
+                                "reason",
+                                Stream.of(PeerRefusal.values())
+                                        .map(PeerRefusal::label)
+                                        .toList(),
+                                label -> label,
+                                peers.refused())
                         : Stream.empty());
     }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.metrics;
 
 import dev.holdfast.agent.status.AgentStatus;
-import dev.holdfast.agent.status.Problem;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.util.List;
 import java.util.Optional;
 
@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param betweenHosts the problems between hosts; empty if they are not known
  * @param status empty if the agent does not answer
  */
-record Scrape(Optional<List<Problem>> betweenHosts, Optional<AgentStatus> status) {
+record Scrape(Optional<List<Finding>> betweenHosts, Optional<AgentStatus> status) {
     long up() {
         return status.isPresent() ? 1 : 0;
     }

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.notify;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.peer.net.NetworkLoop;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -8,6 +8,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -55,17 +56,17 @@ final class EventSocket {
 
     private static String lines(EventBacklog.Entry entry) {
         NotifyEvent event = entry.event().event();
-        String lost = entry.lostBefore() == 0
-                ? ""
-                : JsonNodeFactory.instance.objectNode().put("type", "LOST").put("count", entry.lostBefore()) + "\n";
-        return lost
-                + JsonNodeFactory.instance
-                        .objectNode()
-                        .put("time", entry.event().time().toString())
-                        .put("type", event.kind().name())
-                        .put("name", event.name())
-                        .put("state", event.state().name())
-                        .put("priority", event.priority())
-                + "\n";
+        String lost = entry.lostBefore() == 0 ? "" : JsonCodec.write(new Lost("LOST", entry.lostBefore())) + "\n";
+        Line line = new Line(
+                entry.event().time(),
+                event.kind().name(),
+                event.name(),
+                event.state().name(),
+                event.priority());
+        return lost + JsonCodec.write(line) + "\n";
     }
+
+    record Line(Instant time, String type, String name, String state, int priority) {}
+
+    record Lost(String type, long count) {}
 }

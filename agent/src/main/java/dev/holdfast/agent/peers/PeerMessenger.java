@@ -501,7 +501,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 known.equals(ConfiguredPeers.EMPTY) ? current.config().agents().size() : known.configured(),
                 PeerStatusRows.of(open == null ? List.of() : open.peers(), known, heard(), System.nanoTime()),
                 requests.all(),
-                counters.all(),
+                counters.all().entrySet().stream()
+                        .collect(Collectors.toMap(each -> each.getKey().label(), Map.Entry::getValue)),
                 !countsMembers() || known.configured() < 2 || membership.list().confirmed(),
                 current.config().signAdverts() == HoldfastConfig.SignAdverts.AUTO
                         && membership.list().signing() != MemberList.Signing.REQUIRED);

@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the peer table for the status: one row per agent, even if it has several addresses. */
 final class PeerStatusRows {
@@ -38,17 +39,15 @@ final class PeerStatusRows {
                                     name,
                                     text(state.address()),
                                     counting.contains(state.address()),
-                                    state.connected(),
+                                    state,
                                     Optional.ofNullable(reports.get(name)),
-                                    reason(state),
                                     nowNanos));
                 });
-        reports.forEach((name, report) -> rows.putIfAbsent(
-                name, row(name, "", false, false, Optional.of(report), "its address is unknown", nowNanos)));
+        reports.forEach(
+                (name, report) -> rows.putIfAbsent(name, row(name, "", false, null, Optional.of(report), nowNanos)));
         known.members()
                 .forEach(member -> rows.putIfAbsent(
-                        member.name(),
-                        row(member.name(), "", true, false, Optional.empty(), "its address is unknown", nowNanos)));
+                        member.name(), row(member.name(), "", true, null, Optional.empty(), nowNanos)));
         return List.copyOf(rows.values());
     }
 
@@ -56,19 +55,20 @@ final class PeerStatusRows {
             String name,
             String address,
             boolean counts,
-            boolean connected,
+            @Nullable PeerState state,
             Optional<Heard> heard,
-            String reason,
             long nowNanos) {
         return new PeersStatus.Peer(
                 name,
                 address,
                 counts,
-                connected,
-                heard.map(one -> TimeUnit.NANOSECONDS.toSeconds(nowNanos - one.atNanos())),
+                state != null && state.connected(),
+                heard.map(one -> TimeUnit.NANOSECONDS.toSeconds(nowNanos - one.atNanos()))
+                        .orElse(null),
                 heard.map(Heard::report).map(AgentReport::master).orElse(false),
                 heard.map(Heard::report).map(AgentReport::state).map(Enum::name).orElse(""),
-                reason);
+                state == null ? "its address is unknown" : reason(state),
+                state != null && state.refusal() == PeerRefusal.KEY_CHANGED);
     }
 
     private static String reason(PeerState state) {

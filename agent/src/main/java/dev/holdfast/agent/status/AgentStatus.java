@@ -5,14 +5,20 @@ import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.agent.track.TrackerStatus;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.managers.ManagersStatus;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A snapshot of the whole agent.
@@ -26,7 +32,6 @@ import java.util.Optional;
  * @param trackers every running tracker
  * @param hooks the results of the hooks
  * @param swarm empty if the Swarm is not watched
- * @param managers the maintenance of the managers; empty if the Swarm is not watched
  * @param peers the channel to the other agents
  * @param process the agent's own counters
  * @param timeline recent events, newest first
@@ -40,8 +45,7 @@ public record AgentStatus(
         Map<String, Map<RejectReason, Long>> strayRejects,
         List<TrackerStatus> trackers,
         HookCounters.Totals hooks,
-        Optional<HealStatus> swarm,
-        Optional<ManagersStatus> managers,
+        Optional<Healing> swarm,
         PeersStatus peers,
         ProcessCounters process,
         List<Timeline.Entry> timeline) {
@@ -102,6 +106,17 @@ public record AgentStatus(
         /** Copies the map. */
         public ProcessCounters {
             httpRefusals = Map.copyOf(httpRefusals);
+        }
+    }
+
+    /** Healing at one moment, with its counters since the start. */
+    public record Healing(
+            Round round, Map<Journal.Outcome, Long> calls, Map<Reason, Long> refusals, List<OnceKeeper.Guarded> once) {
+        /** {@return how often an action has succeeded, and how often failed} */
+        public Map<Result, Long> results(Action action) {
+            return Stream.of(Result.SUCCESS, Result.FAILURE)
+                    .collect(Collectors.toMap(
+                            result -> result, result -> calls.getOrDefault(new Journal.Outcome(action, result), 0L)));
         }
     }
 }

@@ -1,212 +1,145 @@
 package dev.holdfast.agent.status;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.status.ClusterReport.Agent;
+import dev.holdfast.agent.status.HostReport.Instance;
 import dev.holdfast.agent.status.SharedAddresses.Member;
+import dev.holdfast.agent.text.Layout;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Formats the cluster as text: who holds which address, who is next, and the state of each host. */
+/** The cluster as text: who holds which address, who is next, and the state of each host. */
 public final class ClusterStatusText {
     /** With more instances, a host's line shows only their number. */
     private static final int MAX_NAMES = 3;
 
     private ClusterStatusText() {}
 
-    /**
-     * Lays out what the agent gathered: {@code agents}, each with an {@code address} and either a {@code status} or an
-     * {@code error}.
-     *
-     * @param clock the current time, and the time zone to show
-     * @return lines that end with a newline
-     */
-    public static String of(JsonNode all, Clock clock) {
-        List<JsonNode> agents = all.path("agents").valueStream().toList();
-        StringBuilder text = new StringBuilder();
-        HostStatusText.table(text, addresses(all, clock));
-        text.append('\n');
-        HostStatusText.table(text, hosts(agents, clock));
-        if (ClusterProblems.hasNoChannel(all)) {
-            if (!all.path("problems").findValuesAsText("code").contains(Code.NO_SECRET.label())) {
-                text.append(PeersStatus.LACKS + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4));
-            }
-        } else if (agents.size() < 2) {
-            text.append("No other host is known yet. To add one, run there: sudo holdfast join "
-                    + address(agents.getFirst()) + "\n");
-        }
-        HostStatusText.problems(text, all.path("problems"));
-        swarm(text, agents, clock.instant());
-        return text.toString();
+    /** {@return lines, with times in the clock's zone} */
+    public static String of(ClusterReport all, Clock clock) {
+        Stream<List<String>> hosts = all.agents().stream()
+                .sorted(Comparator.comparing(ClusterStatusText::address, SharedAddresses.BY_ADDRESS))
+                .map(agent -> List.of(agent.name(), address(agent), state(agent, clock)));
+        return Layout.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addresses(all.agents(), clock)) + "\n"
+                + Layout.table(List.of("HOST", "ADDRESS", "STATE"), hosts)
+                + howToJoin(all)
+                + Layout.after("\n", Layout.findings(all.problems()))
+                + viewer(all.agents(), clock.instant())
+                        .map(viewer -> swarm(viewer, all.agents()))
+                        .orElse("");
     }
 
-    /**
-     * Returns the status of one host.
-     *
-     * @param host its name or one of its addresses
-     * @throws ControlException if there is none, or it did not answer
-     */
-    public static JsonNode statusOf(JsonNode all, String host) throws ControlException {
-        List<JsonNode> agents = all.path("agents").valueStream().toList();
-        JsonNode agent = agents.stream()
-                .filter(one -> SharedAddresses.hostName(one).equalsIgnoreCase(host)
-                        || one.path("address").asText().equals(host)
-                        || one.path("status")
-                                .path("addresses")
-                                .valueStream()
-                                .anyMatch(own -> own.asText().equals(host)))
-                .findFirst()
-                .orElseThrow(() -> new ControlException("no host " + host + " is known here. Known hosts: "
-                        + agents.stream().map(SharedAddresses::hostName).collect(Collectors.joining(", "))));
-        if (!agent.path("status").isObject()) {
-            throw new ControlException(
-                    host + " does not answer: " + agent.path("error").asText());
+    private static String howToJoin(ClusterReport all) {
+        Agent here = all.agents().getFirst();
+        if (here.hasNoChannel()) {
+            return all.findings().anyMatch(found -> found.code() == Code.NO_SECRET)
+                    ? ""
+                    : PeersStatus.LACKS + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4);
         }
-        return agent.path("status");
+        return all.others().isEmpty()
+                ? "No other host is known yet. To add one, run there: sudo holdfast join " + address(here) + "\n"
+                : "";
     }
 
-    private static List<List<String>> addresses(JsonNode all, Clock clock) {
-        boolean silent = ClusterProblems.hasNoChannel(all)
-                || all.path("agents")
-                        .valueStream()
-                        .anyMatch(agent -> !agent.path("status").isObject());
+    private static Stream<List<String>> addresses(List<Agent> agents, Clock clock) {
+        boolean silent = agents.stream().anyMatch(agent -> agent.status() == null || agent.hasNoChannel());
         List<List<String>> rows = new ArrayList<>();
-        for (SharedAddresses shared : SharedAddresses.of(all)) {
-            List<Member> masters = shared.in("MASTER");
+        for (SharedAddresses shared : SharedAddresses.of(agents)) {
+            List<Member> masters = shared.in(VrrpState.MASTER);
             String holder = masters.isEmpty()
                     ? shared.heardMaster().orElse(silent ? "nobody that answers" : "nobody")
                     : names(masters, " and ");
-            String since = masters.isEmpty() ? "-" : since(masters.getLast(), clock);
+            String since =
+                    masters.isEmpty() ? "-" : Layout.ago(masters.getLast().since(), clock);
             String next = shared.next().isEmpty() ? "none known" : names(shared.next(), " or ");
             shared.addresses().forEach(address -> rows.add(List.of(address, holder, since, next)));
         }
-        rows.sort(Comparator.comparing(List::getFirst, SharedAddresses.BY_ADDRESS));
-        rows.addFirst(List.of("ADDRESS", "HOST", "SINCE", "NEXT"));
-        return rows;
+        return rows.stream().sorted(Comparator.comparing(List::getFirst, SharedAddresses.BY_ADDRESS));
     }
 
     private static String names(List<Member> members, String separator) {
         return members.stream().map(Member::host).collect(Collectors.joining(separator));
     }
 
-    /** Converts the time to this host's clock. */
-    private static String since(Member member, Clock clock) {
-        return HostStatusText.ago(
-                member.instance().path("since").asText(),
-                member.agent().path("clockSkewSeconds").asLong(),
-                clock);
-    }
-
-    private static List<List<String>> hosts(List<JsonNode> agents, Clock clock) {
-        List<List<String>> rows = new ArrayList<>();
-        rows.add(List.of("HOST", "ADDRESS", "STATE"));
-        agents.stream()
-                .sorted(Comparator.comparing(ClusterStatusText::address, SharedAddresses.BY_ADDRESS))
-                .forEach(agent ->
-                        rows.add(List.of(SharedAddresses.hostName(agent), address(agent), state(agent, clock))));
-        return rows;
-    }
-
     /** Where the agent was asked; for this host its address on the interface of the first instance. */
-    private static String address(JsonNode agent) {
-        String asked = agent.path("address").asText();
-        String first = agent.at("/status/instances/0/interface").asText();
-        return !asked.equals("this host")
-                ? asked
-                : agent.at("/status/interfaces")
-                        .path(first)
-                        .valueStream()
-                        .map(address -> address.asText().replaceFirst("/.*", ""))
-                        .min(SharedAddresses.BY_ADDRESS)
-                        .orElse(asked);
+    private static String address(Agent agent) {
+        HostReport status = agent.status();
+        if (!agent.self() || status == null || status.instances().isEmpty()) {
+            return agent.address();
+        }
+        return status.interfaces().getOrDefault(status.instances().getFirst().interfaceName(), List.of()).stream()
+                .map(address -> address.replaceFirst("/.*", ""))
+                .min(SharedAddresses.BY_ADDRESS)
+                .orElse(agent.address());
     }
 
-    private static String state(JsonNode agent, Clock clock) {
-        if (!agent.path("status").isObject()) {
-            return ClusterProblems.notResponding(agent, clock.instant()) + " ("
-                    + agent.path("error").asText() + ")";
+    private static String state(Agent agent, Clock clock) {
+        if (agent.status() == null) {
+            return agent.notResponding(clock.instant()) + Layout.bracketed(agent.error());
         }
-        Map<String, List<JsonNode>> byState = new LinkedHashMap<>();
-        agent.path("status")
-                .path("instances")
-                .forEach(instance -> byState.computeIfAbsent(
-                                instance.path("state").asText(), _ -> new ArrayList<>())
-                        .add(instance));
-        return byState.entrySet().stream()
-                .map(entry -> entry.getKey() + " of " + instances(entry.getValue()))
+        return agent.instances().stream()
+                .map(Instance::state)
+                .distinct()
+                .map(state -> state + " of " + instances(agent, state))
                 .collect(Collectors.joining(", "));
     }
 
-    private static String instances(List<JsonNode> instances) {
-        return instances.size() > MAX_NAMES
-                ? instances.size() + " instances"
-                : instances.stream().map(ClusterStatusText::withFault).collect(Collectors.joining(" and "));
+    private static String instances(Agent agent, VrrpState state) {
+        List<String> names = agent.instances().stream()
+                .filter(instance -> instance.state() == state)
+                .map(instance -> instance.name() + Layout.bracketed(String.join("; ", instance.faults())))
+                .toList();
+        return names.size() > MAX_NAMES ? names.size() + " instances" : String.join(" and ", names);
     }
 
-    private static String withFault(JsonNode instance) {
-        String faults = HostStatusText.join(instance.path("faults"), "; ");
-        return instance.path("name").asText() + (faults.isEmpty() ? "" : " (" + faults + ")");
+    /** Prefers the MASTER, because it heals. But a worker knows no leader, and an old view may name the wrong one. */
+    private static Optional<Agent> viewer(List<Agent> agents, Instant now) {
+        return agents.stream().filter(agent -> agent.swarm().isPresent()).min(Comparator.comparingInt(agent -> {
+            SwarmReport swarm = agent.swarm().orElseThrow();
+            boolean misleads = swarm.state() == SwarmState.WORKER
+                    || (swarm.leader() != null && agent.freshSwarm(now).isEmpty());
+            return (misleads ? 2 : 0) + (swarm.master() ? 0 : 1);
+        }));
     }
 
-    /** Prefers the MASTER's view, because the MASTER heals. But a worker knows no leader, and an old view may name the wrong one. */
-    private static void swarm(StringBuilder text, List<JsonNode> agents, Instant now) {
-        JsonNode viewer = agents.stream()
-                .filter(agent -> agent.at("/status/swarm/enabled").asBoolean())
-                .min(Comparator.comparing((JsonNode agent) -> swarmState(agent).equals("WORKER")
-                                || (agent.at("/status/swarm/leader").isTextual()
-                                        && ClusterProblems.hasOldView(agent, now)))
-                        .thenComparing(
-                                agent -> !agent.at("/status/swarm/master").asBoolean()))
-                .orElse(null);
-        if (viewer == null) {
-            return;
+    private static String swarm(Agent viewer, List<Agent> agents) {
+        SwarmReport swarm = viewer.swarm().orElseThrow();
+        String plan = HealText.isIdle(swarm.plan())
+                ? ""
+                : "  now" + (viewer.self() ? "" : ", says " + viewer.name()) + ": " + swarm.explanation()
+                        + "; more: sudo holdfast heal status\n";
+        if (swarm.leader() == null) {
+            return "\nSwarm, as " + viewer.name() + " sees it: " + HealText.state(swarm) + "\n" + plan;
         }
-        JsonNode swarm = viewer.at("/status/swarm");
-        text.append(
-                        swarm.path("leader").isTextual()
-                                ? "\nSwarm: leader " + swarm.path("leader").asText()
-                                : "\nSwarm, as " + SharedAddresses.hostName(viewer) + " sees it: "
-                                        + swarm.path("state").asText("not checked yet"))
-                .append('\n');
-        if (!swarm.path("plan").asText("nothing-to-do").equals("nothing-to-do")) {
-            text.append("  now" + (viewer.equals(agents.getFirst()) ? "" : ", says " + SharedAddresses.hostName(viewer))
-                    + ": " + swarm.path("explanation").asText() + "; more: sudo holdfast heal status\n");
-        }
-        String silent = agents.stream()
-                .filter(agent -> agent.has("status") ? swarmState(agent).equals("DOCKER_DOWN") : !agent.has("alive"))
-                .filter(agent -> isReachedManager(agent, swarm))
-                .map(SharedAddresses::hostName)
+        String lost = agents.stream()
+                .filter(agent -> isLost(agent) && isReachedManager(agent, swarm))
+                .map(Agent::name)
                 .collect(Collectors.joining(" and "));
-        if (silent.isEmpty()) {
-            HostStatusText.failureTolerance(
-                    text,
-                    agents.stream()
-                            .map(agent -> agent.at("/status/swarm"))
-                            .filter(_ -> swarm.path("leader").isTextual()));
-        } else {
-            text.append("  this may be out of date: there is no answer from " + silent
-                    + ", and Docker needs up to 45 s to notice a lost manager\n");
-        }
+        return "\nSwarm: leader " + swarm.leader() + "\n" + plan
+                + (lost.isEmpty()
+                        ? HealText.spareManagers(agents.stream().flatMap(agent -> agent.swarm().stream()))
+                        : "  this may be out of date: there is no answer from " + lost
+                                + ", and Docker needs up to 45 s to notice a lost manager\n");
     }
 
-    private static String swarmState(JsonNode agent) {
-        return agent.at("/status/swarm/state").asText();
+    private static boolean isLost(Agent agent) {
+        return agent.status() == null
+                ? agent.silence() != ClusterReport.Silence.ONE_WAY
+                : agent.swarm().map(SwarmReport::state).orElse(null) == SwarmState.DOCKER_DOWN;
     }
 
-    private static boolean isReachedManager(JsonNode agent, JsonNode swarm) {
-        return swarm.path("leader").isTextual()
-                && swarm.path("managers")
-                        .valueStream()
-                        .filter(manager -> manager.path("reachability").asText().equals("reachable"))
-                        .anyMatch(manager -> manager.path("endpoint")
-                                        .asText()
-                                        .startsWith(agent.path("address").asText() + ":")
-                                || manager.path("hostname").asText().equals(SharedAddresses.hostName(agent)));
+    private static boolean isReachedManager(Agent agent, SwarmReport swarm) {
+        return swarm.managers().stream()
+                .filter(SwarmReport.Voter::isReached)
+                .anyMatch(manager -> String.valueOf(manager.endpoint()).startsWith(agent.address() + ":")
+                        || manager.hostname().equals(agent.name()));
     }
 }

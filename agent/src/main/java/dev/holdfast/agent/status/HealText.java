@@ -1,117 +1,147 @@
 package dev.holdfast.agent.status;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import java.time.DateTimeException;
-import java.time.Duration;
+import static dev.holdfast.agent.text.Layout.after;
+import static dev.holdfast.agent.text.Layout.each;
+import static dev.holdfast.agent.text.Layout.line;
+import static dev.holdfast.agent.text.Layout.utc;
+
+import dev.holdfast.agent.text.Layout;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.rules.Rules;
 import java.time.Instant;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Formats the healing JSON from {@link StatusJson} and {@link HealJson} as text. */
+/** The Swarm and its healing as text. */
 public final class HealText {
-    /** An idle agent polls every 10 s. */
-    private static final Duration OVERDUE = Duration.ofSeconds(12);
-
     private HealText() {}
 
-    /**
-     * State, policy, decision, what comes next and when, forces, and the journal's last lines.
-     *
-     * @param heal {@code swarm}, {@code managers} and {@code journal}
-     * @return lines that end with a newline
-     */
-    public static String status(JsonNode heal, Instant now) {
-        JsonNode swarm = heal.path("swarm");
-        if (!swarm.path("enabled").asBoolean()) {
+    /** {@return state, policy, decision, what comes next and when, forces, and the journal's last lines} */
+    public static String status(HealReport heal, Instant now) {
+        SwarmReport swarm = heal.swarm();
+        if (swarm == null) {
             return "Swarm: not watched (swarm.enabled is false)\n";
         }
-        StringBuilder text = new StringBuilder();
-        text.append("Swarm: ").append(swarm.path("state").asText("not checked yet"));
-        if (swarm.path("since").isTextual()) {
-            text.append(" for ").append(since(swarm.path("since").asText(), now));
-        }
-        String detail = swarm.path("detail").asText();
-        text.append(detail.isEmpty() ? "" : ": " + detail).append('\n').append(ageIfOld(swarm, now));
-        text.append("This host: ")
-                .append(swarm.path("master").asBoolean() ? "MASTER" : "not MASTER, so it forces nothing")
-                .append('\n');
-        text.append("P").append(policy(swarm).substring(1));
-        text.append("Now: ")
-                .append(swarm.path("plan").asText().replace('-', ' '))
-                .append(" [")
-                .append(swarm.path("reason").asText())
-                .append("]: ")
-                .append(swarm.path("explanation").asText())
-                .append('\n');
-        text.append("Next: ")
-                .append(
-                        rejoinsByItself(heal)
-                                ? "unless swarm.heal.rejoin is off, the agent tries to leave and join again by itself; see rejoin below"
-                                : next(swarm, now))
-                .append('\n');
-        diagnosis(text, swarm.path("diagnosis"));
-        HostStatusText.services(text, swarm.path("services"), "Services: ");
-        conditions(text, swarm.path("conditions"));
-        text.append(forces(swarm, now)).append('\n');
-        refusals(text, swarm.path("refusals"));
-        managers(text, swarm);
-        String tasks = HostStatusText.tasks(heal.path("managers"));
-        if (!tasks.isEmpty()) {
-            text.append("Maintenance tasks:\n").append(tasks);
-        }
-        JsonNode journal = heal.path("journal");
-        if (!journal.isEmpty()) {
-            text.append("\nLatest journal entries:\n");
-            journal.forEach(line -> text.append("  ").append(journalLine(line)).append('\n'));
-        }
-        return text.toString();
+        String next = rejoinsByItself(swarm, heal.managers())
+                ? "unless swarm.heal.rejoin is off, the agent tries to leave and join again by itself; see rejoin below"
+                : next(swarm, now);
+        return line("Swarm: ", state(swarm) + after(" for ", span(swarm.since(), now)) + after(": ", swarm.detail()))
+                + ageIfOld(swarm, now)
+                + line("This host: ", swarm.master() ? "MASTER" : "not MASTER, so it forces nothing")
+                + line("Policy: ", policy(swarm))
+                + line("Now: ", swarm.plan().replace('-', ' ') + " [" + swarm.reason() + "]: " + swarm.explanation())
+                + line("Next: ", next)
+                + diagnosis(swarm.diagnosis())
+                + after("Services: ", services(swarm.services()))
+                + after("A force needs all of this:\n", each(swarm.conditions(), HealText::condition))
+                + line("Forces: ", swarm.attempts() + " that count towards max-attempts; " + lastForce(swarm, now))
+                + line("Refused since the start: ", Layout.counts(swarm.refusals()))
+                + line("Leader: ", swarm.leader())
+                + each(swarm.managers(), manager -> "Manager: " + manager(manager))
+                + after("Maintenance tasks:\n", tasks(heal.managers()))
+                + after("\nLatest journal entries:\n", each(heal.journal(), HealText::journalLine));
     }
 
-    /** {@return a warning line if the next poll is overdue} An engine that loses its leader keeps a request waiting for 20 s. */
-    static String ageIfOld(JsonNode swarm, Instant now) {
-        try {
-            Duration age =
-                    Duration.between(Instant.parse(swarm.path("observedAt").asText()), now);
-            return age.compareTo(OVERDUE) < 0
-                    ? ""
-                    : "  this may be out of date: Docker was last read " + span(age) + " ago\n";
-        } catch (DateTimeException e) {
+    /** {@return the shorter form, for a host's status} */
+    static String summary(@Nullable SwarmReport swarm, Instant now) {
+        if (swarm == null) {
+            return "Swarm: not watched (no Docker here yet, or swarm.enabled is false)\n";
+        }
+        String sickness = swarm.diagnosis() == null
+                ? ""
+                : swarm.diagnosis().text() + "; for the fix, see: sudo holdfast heal status";
+        return line("Swarm: ", state(swarm) + after(", ", swarm.detail()))
+                + ageIfOld(swarm, now)
+                + line("  policy: ", policy(swarm))
+                + line("  now: ", swarm.plan() + after(", ", swarm.explanation()) + " [" + swarm.reason() + "]")
+                + after("  services: ", services(swarm.services()))
+                + line("  problem on this host: ", sickness)
+                + line("  waits until: ", utc(swarm.waitingUntil()))
+                + line("  leader: ", swarm.leader())
+                + each(swarm.managers(), manager -> "  manager: " + manager(manager))
+                + spareManagers(Stream.of(swarm));
+    }
+
+    static String state(SwarmReport swarm) {
+        return Objects.toString(swarm.state(), "not checked yet");
+    }
+
+    static boolean isIdle(String plan) {
+        return plan.equals(Plan.allWell().kind());
+    }
+
+    /** {@return the active policy, and whether an operator set it} */
+    public static String policy(SwarmReport swarm) {
+        String set = " (set by an operator at " + utc(swarm.policySetAt()) + "; configured: "
+                + swarm.configuredPolicy().label() + ")";
+        return swarm.policy().label() + (swarm.policySetAt() == null ? "" : set);
+    }
+
+    /** The worst view counts, because another one may be old. */
+    static String spareManagers(Stream<SwarmReport> views) {
+        return views.filter(swarm -> swarm.leader() != null && !swarm.managers().isEmpty())
+                .map(swarm -> swarm.quorum().spare())
+                .min(Integer::compare)
+                .map(spare -> spare > 0
+                        ? "  managers that may fail: " + spare + "\n"
+                        : "  no manager may fail: the next loss stops the Swarm\n")
+                .orElse("");
+    }
+
+    /** {@return a line for each rule that acts, waits or refuses} */
+    static String tasks(SwarmReport.@Nullable Maintenance all) {
+        return all == null
+                ? ""
+                : each(all.tasks().stream().filter(task -> !isIdle(task.plan())).toList(), HealText::task);
+    }
+
+    private static String task(SwarmReport.Task it) {
+        return "  " + it.task() + ": " + it.plan() + after(", ", it.explanation()) + " [" + it.reason() + "]"
+                + after("\n    until: ", utc(it.waitingUntil()));
+    }
+
+    private static String ageIfOld(SwarmReport swarm, Instant now) {
+        return swarm.isOld(now)
+                ? "  this may be out of date: Docker was last read " + span(swarm.observedAt(), now) + " ago\n"
+                : "";
+    }
+
+    private static String services(SwarmReport.@Nullable Services services) {
+        if (services == null) {
             return "";
         }
+        List<String> faults = Objects.requireNonNullElse(services.faults(), List.of());
+        String verdict = faults.isEmpty() ? services.text() : services.failed() ? "not whole" : "not known yet";
+        return verdict + "\n" + each(faults, fault -> "    " + fault) + line("    cure: ", services.cure());
     }
 
-    private static boolean rejoinsByItself(JsonNode heal) {
-        return heal.at("/swarm/diagnosis").isObject()
-                && !heal.at("/swarm/policy").asText().equals("observe")
-                && heal.at("/managers/tasks")
-                        .valueStream()
-                        .anyMatch(task -> task.path("task").asText().equals("rejoin")
-                                && List.of("wait", "leave", "join")
-                                        .contains(task.path("plan").asText()));
+    private static boolean rejoinsByItself(SwarmReport swarm, SwarmReport.@Nullable Maintenance all) {
+        return swarm.diagnosis() != null
+                && swarm.policy() != HealMode.OBSERVE
+                && all != null
+                && all.tasks().stream()
+                        .filter(task -> task.task().equals(Rules.REJOIN.label()))
+                        .anyMatch(task -> List.of("wait", "leave", "join").contains(task.plan()));
     }
 
-    /** The active policy, and whether an operator set it. */
-    public static String policy(JsonNode swarm) {
-        String policy = "policy: " + swarm.path("policy").asText();
-        return swarm.path("policySetAt").isTextual()
-                ? policy + " (set by an operator at "
-                        + withoutFraction(swarm.path("policySetAt").asText()) + "; configured: "
-                        + swarm.path("configuredPolicy").asText() + ")\n"
-                : policy + "\n";
-    }
-
-    private static String next(JsonNode swarm, Instant now) {
-        if (!swarm.path("master").asBoolean()) {
+    private static String next(SwarmReport swarm, Instant now) {
+        if (!swarm.master()) {
             return "nothing here; this host only heals when it is MASTER";
         }
-        String reason = swarm.path("reason").asText();
-        String when = swarm.path("waitingUntil").isTextual()
-                ? " at " + withoutFraction(swarm.path("waitingUntil").asText())
-                        + timeLeft(swarm.path("waitingUntil").asText(), now)
-                : "";
-        return switch (swarm.path("plan").asText()) {
+        String reason = swarm.reason();
+        Instant until = swarm.waitingUntil();
+        String when = until == null
+                ? ""
+                : " at " + utc(until)
+                        + (now.isBefore(until)
+                                ? " (in " + span(now, until) + ")"
+                                : " (now, with the engine's next answer)");
+        return switch (swarm.plan()) {
             case "nothing-to-do" ->
-                "the agent polls Docker every 2 s; healing begins when Docker reports that there is no leader";
+                "the agent watches Docker; healing begins when Docker reports that there is no leader";
             case "wait" ->
                 switch (reason) {
                     case "hold" ->
@@ -120,7 +150,7 @@ public final class HealText {
                                 + " It waits longer while every service still runs";
                     case "services-run", "expected-back", "newer-copy-away" ->
                         "if the others are not back" + when
-                                + (swarm.path("policy").asText().equals("observe")
+                                + (swarm.policy() == HealMode.OBSERVE
                                         ? ", this host would force a new cluster, but the policy is observe"
                                         : ", this host forces a new cluster")
                                 + "; to do it now: holdfast heal now";
@@ -188,170 +218,42 @@ public final class HealText {
         };
     }
 
-    private static String forces(JsonNode swarm, Instant now) {
-        String text = "Forces: " + swarm.path("attempts").asText("0") + " that count towards max-attempts";
-        JsonNode last = swarm.path("lastForce");
-        return last.isObject()
-                ? text + "; the last one " + since(last.path("at").asText(), now) + " ago: "
-                        + last.path("result").asText()
-                : text + "; none on record";
+    private static String lastForce(SwarmReport swarm, Instant now) {
+        SwarmReport.LastForce last = swarm.lastForce();
+        return last == null
+                ? "none on record"
+                : "the last one " + span(last.at(), now) + " ago: "
+                        + last.result().label();
     }
 
-    /** What is wrong with this host's Swarm node, and the commands that help. */
-    private static void diagnosis(StringBuilder text, JsonNode diagnosis) {
-        if (diagnosis.isObject()) {
-            text.append("Problem on this host [")
-                    .append(diagnosis.path("reason").asText())
-                    .append("]: ")
-                    .append(diagnosis.path("text").asText())
-                    .append(". To fix it, in this order:\n");
-            diagnosis
-                    .path("steps")
-                    .forEach(step -> text.append("  ").append(step.asText()).append('\n'));
-        }
+    private static String diagnosis(SwarmReport.@Nullable Sickness it) {
+        return it == null
+                ? ""
+                : "Problem on this host [" + it.reason() + "]: " + it.text() + ". To fix it, in this order:\n"
+                        + each(it.steps(), step -> "  " + step);
     }
 
-    /** The conditions for a force, in the order of the checks. */
-    private static void conditions(StringBuilder text, JsonNode conditions) {
-        if (!conditions.isEmpty()) {
-            text.append("A force needs all of this:\n");
-            conditions.forEach(condition -> text.append(condition.path("holds").asBoolean() ? "  yes  " : "  no   ")
-                    .append(condition.path("text").asText())
-                    .append(
-                            condition.path("holds").asBoolean()
-                                    ? ""
-                                    : " Now: " + condition.path("objection").asText())
-                    .append('\n'));
-        }
+    private static String condition(SwarmReport.Requirement it) {
+        return (it.holds() ? "  yes  " : "  no   ") + it.text() + after(" Now: ", it.objection());
     }
 
-    private static void refusals(StringBuilder text, JsonNode refusals) {
-        String counts = refusals.properties().stream()
-                .map(entry -> entry.getKey() + " " + entry.getValue().asText())
-                .collect(Collectors.joining(", "));
-        if (!counts.isEmpty()) {
-            text.append("Refused since the start: ").append(counts).append('\n');
-        }
+    private static String manager(SwarmReport.Voter it) {
+        return (it.hostname().isEmpty() ? it.id() : it.hostname())
+                + after(", ", it.endpoint())
+                + after(", ", it.reachability());
     }
 
-    private static void managers(StringBuilder text, JsonNode swarm) {
-        if (swarm.path("leader").isTextual()) {
-            text.append("Leader: ").append(swarm.path("leader").asText()).append('\n');
-        }
-        for (JsonNode manager : swarm.path("managers")) {
-            String hostname = manager.path("hostname").asText();
-            text.append("Manager: ")
-                    .append(hostname.isEmpty() ? manager.path("id").asText() : hostname)
-                    .append(withComma(manager.path("endpoint").asText("")))
-                    .append(withComma(manager.path("reachability").asText()))
-                    .append('\n');
-        }
-    }
-
-    private static String journalLine(JsonNode line) {
-        String event = line.path("event").asText();
-        String action = line.path("action").asText("force");
-        String what = switch (event) {
-            case "decision" ->
-                line.path("decision").asText() + " [" + line.path("reason").asText() + "]";
-            case "result", "after" -> action + ": " + line.path("result").asText();
-            case "attempt", "before" -> action + " begins";
-            default -> event;
+    private static String journalLine(HealReport.Line line) {
+        String what = switch (line.event()) {
+            case "decision" -> line.decision() + " [" + line.reason() + "]";
+            case "result", "after" -> line.action() + ": " + line.result();
+            case "attempt", "before" -> line.action() + " begins";
+            default -> line.event();
         };
-        String detail = line.path("detail").asText();
-        return withoutFraction(line.path("at").asText()) + " " + what + (detail.isEmpty() ? "" : ": " + detail);
+        return "  " + utc(line.at()) + " " + what + after(": ", line.detail());
     }
 
-    /** What {@code heal now} would do, shown before the user confirms. */
-    public static String preview(JsonNode preview) {
-        StringBuilder text = new StringBuilder();
-        text.append("Swarm: ")
-                .append(preview.path("state").asText("not checked yet"))
-                .append(": ")
-                .append(preview.path("detail").asText())
-                .append('\n');
-        for (JsonNode manager : preview.path("managers")) {
-            text.append("Manager ")
-                    .append(manager.path("name").asText())
-                    .append(": ")
-                    .append(
-                            switch (manager.path("answer").asText()) {
-                                case "answers" -> "answers";
-                                case "silent" -> "does not answer";
-                                default -> "could not be asked";
-                            })
-                    .append('\n');
-        }
-        for (JsonNode overruled : preview.path("overruled")) {
-            text.append("Condition [")
-                    .append(overruled.path("reason").asText())
-                    .append("]: ")
-                    .append(overruled.path("text").asText())
-                    .append("; heal now overrides it\n");
-        }
-        if (preview.path("wouldForce").asBoolean()) {
-            text.append("\nThis command makes this host the only manager of the Swarm, advertising ")
-                    .append(preview.path("advertise").asText())
-                    .append(". Services, secrets, configs and networks stay as this host knows them.\n")
-                    .append("If a majority of managers still runs where this host can't reach it, all changes that it")
-                    .append(" makes from now on will be lost.\n");
-        } else {
-            text.append("\nThis command can't heal here [")
-                    .append(preview.path("reason").asText())
-                    .append("]: ")
-                    .append(preview.path("explanation").asText())
-                    .append('\n');
-        }
-        return text.toString();
-    }
-
-    /** What {@code heal now} did, in one line. */
-    public static String outcome(JsonNode outcome) {
-        return switch (outcome.path("result").asText("")) {
-            case "success" ->
-                "healed, this host leads the Swarm (" + outcome.path("detail").asText()
-                        + "). The services restart now; holdfast test shows when they are whole";
-            case "network-dead" ->
-                "this host leads the Swarm, but its overlay network is dead: restart Docker ("
-                        + outcome.path("detail").asText() + ")";
-            case "failure" ->
-                "the force did not help (" + outcome.path("detail").asText() + ")";
-            default ->
-                "nothing was forced: " + outcome.path("explanation").asText() + " ["
-                        + outcome.path("reason").asText() + "]";
-        };
-    }
-
-    private static String withComma(String text) {
-        return text.isEmpty() ? "" : ", " + text;
-    }
-
-    static String withoutFraction(String instant) {
-        return instant.replaceFirst("\\.\\d+Z$", "Z");
-    }
-
-    private static String since(String instant, Instant now) {
-        try {
-            return span(Duration.between(Instant.parse(instant), now));
-        } catch (DateTimeException e) {
-            return "an unknown time";
-        }
-    }
-
-    private static String timeLeft(String instant, Instant now) {
-        try {
-            Duration left = Duration.between(now, Instant.parse(instant));
-            return left.isPositive() ? " (in " + span(left) + ")" : " (now, with the engine's next answer)";
-        } catch (DateTimeException e) {
-            return "";
-        }
-    }
-
-    private static String span(Duration time) {
-        long seconds = Math.max(0, time.toSeconds());
-        if (seconds < 120) {
-            return seconds + " s";
-        }
-        return seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
+    private static String span(@Nullable Instant from, Instant to) {
+        return from == null ? "" : Layout.span(from.until(to).toSeconds());
     }
 }

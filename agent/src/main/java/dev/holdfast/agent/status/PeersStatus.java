@@ -1,9 +1,9 @@
 package dev.holdfast.agent.status;
 
-import dev.holdfast.peer.PeerRefusal;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The other agents, as this one sees them.
@@ -18,12 +18,12 @@ import java.util.Optional;
  * @param awaitsSigning whether {@code holdfast sign} is still to be run, or to finish
  */
 public record PeersStatus(
-        boolean on,
+        @JsonProperty("enabled") boolean on,
         String detail,
         int configured,
-        List<Peer> peers,
+        @JsonProperty("agents") List<Peer> peers,
         Map<String, Map<String, Long>> requests,
-        Map<PeerRefusal, Long> refused,
+        Map<String, Long> refused,
         boolean confirmed,
         boolean awaitsSigning) {
     /** What an agent without a secret can't do. */
@@ -53,7 +53,7 @@ public record PeersStatus(
      * @param address where it is asked; empty if only its reports are known
      * @param counts whether it counts for a majority
      * @param connected whether it can be asked now
-     * @param heardSecondsAgo when it last reported; empty if it never did
+     * @param heardSecondsAgo when it last reported; null if it never did
      * @param master whether it said it is MASTER
      * @param swarmState the Swarm state that it reported; empty if none
      * @param reason why it can't be asked; empty if it can
@@ -63,10 +63,11 @@ public record PeersStatus(
             String address,
             boolean counts,
             boolean connected,
-            Optional<Long> heardSecondsAgo,
+            @Nullable Long heardSecondsAgo,
             boolean master,
             String swarmState,
-            String reason) {
+            String reason,
+            boolean keyChanged) {
 
         /** {@return its address without the port} */
         public String host() {
@@ -75,6 +76,7 @@ public record PeersStatus(
     }
 
     /** {@return how many other agents can be asked now} */
+    @JsonProperty
     public long connected() {
         return peers.stream().filter(Peer::connected).count();
     }

@@ -1,7 +1,8 @@
 package dev.holdfast.agent.status;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.vrrp.fsm.VrrpState;
 import java.net.InetAddress;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -28,45 +30,32 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
     /** IPv4 before IPv6, each in numeric order. Text that is no address comes last. */
     static final Comparator<String> BY_ADDRESS = Comparator.comparing(SharedAddresses::sortKey);
 
-    /**
-     * One instance on one host.
-     *
-     * @param agent one item of the status of all agents
-     * @param instance one of that agent's instances
-     */
-    public record Member(JsonNode agent, JsonNode instance) {
-
-        /** {@return the host's name} */
+    /** One instance on one host. */
+    public record Member(ClusterReport.Agent agent, HostReport.Instance instance) {
         public String host() {
-            return hostName(agent);
-        }
-
-        /** {@return whether the instance is in that VRRP state} */
-        public boolean is(String state) {
-            return text("state").equals(state);
+            return agent.name();
         }
 
         /** {@return the priority with the weights of all trackers, 1..255} */
         public int priority() {
-            return instance.path("effectivePriority").asInt();
+            return instance.effectivePriority();
         }
 
-        /** {@return a field of the instance's status} */
-        public String text(String field) {
-            return instance.path(field).asText();
+        /** {@return when it entered its state, by this host's clock} */
+        Instant since() {
+            return instance.since().minusSeconds(agent.clockSkewSeconds());
         }
     }
 
     /** {@return all addresses in the status of all agents, in numeric order} */
-    public static List<SharedAddresses> of(JsonNode cluster) {
+    public static List<SharedAddresses> of(List<ClusterReport.Agent> agents) {
         Map<String, List<Member>> byAddress = new HashMap<>();
-        for (JsonNode agent : cluster.path("agents")) {
+        for (ClusterReport.Agent agent : agents) {
             Set<String> ofThisHost = new HashSet<>();
-            for (JsonNode instance : agent.at("/status/instances")) {
+            for (HostReport.Instance instance : agent.instances()) {
                 Member member = new Member(agent, instance);
-                Stream.of("addresses", "excludedAddresses")
-                        .flatMap(list -> instance.path(list).valueStream())
-                        .map(vip -> key(vip.asText(), member))
+                Stream.concat(instance.addresses().stream(), instance.excludedAddresses().stream())
+                        .map(vip -> key(vip, member))
                         .filter(vip -> byAddress.size() < MAX_ADDRESSES || byAddress.containsKey(vip))
                         .filter(ofThisHost::add)
                         .forEach(vip -> byAddress
@@ -79,7 +68,7 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
                 .sorted(Map.Entry.comparingByKey(BY_ADDRESS))
                 .forEach(entry -> {
                     List<List<String>> instances = entry.getValue().stream()
-                            .map(m -> List.of(m.host(), m.text("name")))
+                            .map(m -> List.of(m.host(), m.instance().name()))
                             .toList();
                     byMembers
                             .computeIfAbsent(instances, _ -> new SharedAddresses(new ArrayList<>(), entry.getValue()))
@@ -89,33 +78,31 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
         return List.copyOf(byMembers.values());
     }
 
-    /** {@return the name of an agent's host, or its address if the name is not known} */
-    public static String hostName(JsonNode agent) {
-        return agent.path("status")
-                .path("node")
-                .asText(agent.path("node").asText(agent.path("address").asText()));
+    /** {@return the members in that VRRP state} */
+    public List<Member> in(VrrpState state) {
+        return where(instance -> instance.state() == state);
     }
 
-    /** {@return the members in that VRRP state} */
-    public List<Member> in(String state) {
-        return members.stream().filter(member -> member.is(state)).toList();
+    List<Member> where(Predicate<HostReport.Instance> test) {
+        return members.stream().filter(member -> test.test(member.instance())).toList();
     }
 
     /** {@return the BACKUPs with the highest priority; one of them takes over when the MASTER fails} */
     List<Member> next() {
-        int highest = in("BACKUP").stream().mapToInt(Member::priority).max().orElse(0);
-        return in("BACKUP").stream()
+        int highest =
+                in(VrrpState.BACKUP).stream().mapToInt(Member::priority).max().orElse(0);
+        return in(VrrpState.BACKUP).stream()
                 .filter(member -> member.priority() == highest)
                 // Without a secret it does not know the other BACKUPs.
-                .filter(member -> member.agent().at("/status/peers/enabled").asBoolean(true))
+                .filter(member -> !member.agent().hasNoChannel())
                 .toList();
     }
 
     /** {@return the address of the MASTER that a BACKUP hears} That MASTER may be a keepalived, or an agent that does not respond. */
     public Optional<String> heardMaster() {
-        return in("BACKUP").stream()
-                .map(member -> member.instance().at("/master/address").asText())
-                .filter(address -> !address.isEmpty())
+        return in(VrrpState.BACKUP).stream()
+                .flatMap(member -> Stream.ofNullable(member.instance().master()))
+                .map(HostReport.Master::address)
                 .findFirst();
     }
 
@@ -133,7 +120,7 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
         int slash = vip.indexOf('/');
         return (slash < 0 ? vip : vip.substring(0, slash))
                 + (vip.startsWith("fe80")
-                        ? " (virtual router " + member.instance().path("vrid").asInt() + ")"
+                        ? " (virtual router " + member.instance().vrid() + ")"
                         : "");
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.status;
 
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.vrrp.engine.ffi.BootClock;
 import java.time.Duration;
 import java.time.Instant;
@@ -7,7 +8,6 @@ import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
@@ -25,7 +25,7 @@ public final class Timeline {
     private Instant origin;
 
     /** What an entry is about. */
-    public enum Kind {
+    public enum Kind implements LabelledEnum {
         /** An instance entered a state. */
         INSTANCE,
         /** A sync group entered a state. */
@@ -36,11 +36,6 @@ public final class Timeline {
         SWARM,
         /** Healing changed its plan, or made a force call. */
         HEALING;
-
-        /** The name in the status, for example {@code instance}. */
-        public String label() {
-            return name().toLowerCase(Locale.ROOT);
-        }
     }
 
     /**

@@ -1,12 +1,7 @@
 package dev.holdfast.agent.text;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.PrintWriter;
 import java.io.Writer;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
 /**
@@ -33,32 +28,6 @@ public final class Printable {
     /** {@return the text on one line, and cut off if it is long} */
     public static String shortLine(String text) {
         return line(text.length() <= MAX_CHARACTERS ? text : text.substring(0, MAX_CHARACTERS) + "...");
-    }
-
-    /** {@return a copy in which each name and text is one line} Only a {@code remedy} keeps its lines: they are commands that this host wrote. */
-    public static ObjectNode json(ObjectNode object) {
-        return json(object, Printable::line);
-    }
-
-    /** {@return the same with another filter for the lines} */
-    public static ObjectNode json(ObjectNode object, UnaryOperator<String> filter) {
-        ObjectNode copy = object.objectNode();
-        object.forEachEntry((name, value) ->
-                copy.set(filter.apply(name), copy(value, name.equals("remedy") ? Printable::lines : filter)));
-        return copy;
-    }
-
-    private static JsonNode copy(JsonNode node, UnaryOperator<String> filter) {
-        return switch (node) {
-            case ObjectNode object -> json(object, filter);
-            case ArrayNode array ->
-                array.arrayNode()
-                        .addAll(array.valueStream()
-                                .map(item -> copy(item, filter))
-                                .toList());
-            case TextNode text -> TextNode.valueOf(filter.apply(text.asText()));
-            default -> node;
-        };
     }
 
     /** {@return a writer that passes everything through {@link #lines}, without a buffer} */

@@ -3,6 +3,7 @@ package dev.holdfast.agent.views;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.http.HttpApi.Pages;
 import dev.holdfast.agent.metrics.AgentMetrics;
+import dev.holdfast.agent.text.JsonCodec;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,7 @@ public final class HttpPages implements Pages {
         if (meters == null) {
             meters = new AgentMetrics(
                     views::snapshot,
-                    new ClusterProblemsCache(() -> views.all().orElseThrow()),
+                    new ClusterFindingsCache(() -> views.all().orElseThrow()),
                     () -> config.get().http().keepalivedMetrics());
         }
         return meters;
@@ -57,7 +58,10 @@ public final class HttpPages implements Pages {
 
     @Override
     public Page status() {
-        return views.own().map(HttpPages::json).orElseGet(() -> unavailable(EVENT_LOOP_UNRESPONSIVE));
+        return views.own()
+                .map(JsonCodec::write)
+                .map(HttpPages::json)
+                .orElseGet(() -> unavailable(EVENT_LOOP_UNRESPONSIVE));
     }
 
     @Override
@@ -73,7 +77,7 @@ public final class HttpPages implements Pages {
         }
     }
 
-    private static Page json(Object body) {
+    private static Page json(String body) {
         return new Page(200, "application/json", body + "\n");
     }
 

@@ -1,12 +1,10 @@
 package dev.holdfast.agent.views;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.http.ServerSentEvents.Feed;
-import dev.holdfast.agent.status.ClusterProblems;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.ClusterReport.Agent;
+import dev.holdfast.agent.status.HostReport;
+import dev.holdfast.agent.status.ReportCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -15,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,11 +30,8 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     /** Updates continue for this long after the last request. */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
 
-    /** Fields that change constantly and that the page does not need. */
-    private static final List<String> COUNTERS = List.of("advertsSent", "advertsReceived");
-
     private final Source source;
-    private List<JsonNode> others = List.of();
+    private List<Agent> others = List.of();
     private final Map<String, LastAnswer> lastAnswers = new HashMap<>();
     private boolean complete;
     private @Nullable Version latest;
@@ -54,10 +50,10 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     /** Where the agents' status comes from. */
     public interface Source {
         /** This agent's status; empty if its event loop does not answer. */
-        Optional<ObjectNode> own();
+        Optional<HostReport> own();
 
-        /** {@link ClusterStatusCollector#gather}: all agents, this one first; empty if {@link #own} is. May take as long as its deadline. */
-        Optional<ObjectNode> all() throws InterruptedException;
+        /** The other agents' answers. May take {@link ClusterStatusCollector#TIMEOUT}. */
+        List<Agent> others() throws InterruptedException;
     }
 
     /** The name and time of an agent's last answer. */
@@ -144,8 +140,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     private void pollOthers(int myGeneration) {
         try {
             while (true) {
-                List<JsonNode> answers =
-                        source.all().map(StatusPageFeed::othersOf).orElse(List.of());
+                List<Agent> answers = source.others();
                 synchronized (this) {
                     if (!running || generation != myGeneration) {
                         return;
@@ -165,70 +160,45 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         return closed || System.nanoTime() - activeUntil > 0;
     }
 
-    private static List<JsonNode> othersOf(ObjectNode all) {
-        return all.path("agents").valueStream().skip(1).toList();
-    }
-
-    private void publish(Optional<ObjectNode> own) {
-        List<JsonNode> answers;
+    private void publish(Optional<HostReport> own) {
+        List<Agent> answers;
         boolean isComplete;
         synchronized (this) {
             answers = others;
             isComplete = complete;
         }
-        ObjectNode cluster = JsonNodeFactory.instance.objectNode();
-        ArrayNode agents = cluster.putArray("agents");
-        ObjectNode self = agents.addObject().put("address", "this host").put("self", true);
-        if (own.isPresent()) {
-            self.set("status", withoutCounters(own.get()));
-        } else {
-            self.put("error", "its event loop does not answer");
-        }
-        lastAnswers
-                .keySet()
-                .retainAll(answers.stream()
-                        .map(other -> other.path("address").asText())
-                        .toList());
-        answers.forEach(agent -> agents.add(withLastAnswer(agents.objectNode().setAll((ObjectNode) agent))));
-        cluster.put("complete", isComplete);
-        if (isComplete) {
-            ClusterProblems.addTo(cluster, Instant.now());
-        }
-        String checksum = StateFolder.checksum(cluster.toString());
-        String json = cluster.put("at", Instant.now().toString()).toString();
+        lastAnswers.keySet().retainAll(answers.stream().map(Agent::address).toList());
+        List<Agent> agents = Stream.concat(
+                        Stream.of(Agent.here(own.orElse(null))),
+                        answers.stream().map(this::withLastAnswer))
+                .toList();
+        ReportCodec.ForPage page = ReportCodec.forPage(
+                isComplete
+                        ? ClusterReport.of(agents, Instant.now())
+                        : new ClusterReport(
+                                agents,
+                                own.map(HostReport::problems).orElse(List.of()),
+                                List.of(),
+                                false,
+                                Instant.now()));
         synchronized (this) {
-            if (!checksum.equals(latestChecksum)) {
-                latestChecksum = checksum;
-                latest = new Version(++published, json);
+            if (!page.checksum().equals(latestChecksum)) {
+                latestChecksum = page.checksum();
+                latest = new Version(++published, page.json());
                 latestIsComplete = isComplete;
                 notifyAll();
             }
         }
     }
 
-    private JsonNode withLastAnswer(ObjectNode agent) {
-        String address = agent.path("address").asText();
-        if (agent.path("status") instanceof ObjectNode status) {
-            lastAnswers.put(address, new LastAnswer(status.path("node").asText(), Instant.now()));
-            withoutCounters(status);
+    private Agent withLastAnswer(Agent agent) {
+        if (agent.status() != null) {
+            lastAnswers.put(agent.address(), new LastAnswer(agent.name(), Instant.now()));
             return agent;
         }
-        @Nullable LastAnswer last = lastAnswers.get(address);
+        LastAnswer last = lastAnswers.get(agent.address());
         return last == null
                 ? agent
-                : agent.put("node", last.node()).put("answeredAt", last.at().toString());
-    }
-
-    private static ObjectNode withoutCounters(ObjectNode status) {
-        status.remove("process");
-        if (status.path("swarm") instanceof ObjectNode swarm) {
-            swarm.remove("observedAt");
-        }
-        for (JsonNode instance : status.path("instances")) {
-            if (instance instanceof ObjectNode object) {
-                object.remove(COUNTERS);
-            }
-        }
-        return status;
+                : Agent.silent(agent.address(), last.node(), agent.error(), agent.silence(), last.at());
     }
 }

@@ -1,65 +1,71 @@
 package dev.holdfast.agent.views;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.status.AgentStatus;
-import dev.holdfast.agent.status.ClusterProblems;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.HostFindings;
+import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.PeersStatus;
-import dev.holdfast.agent.status.StatusJson;
-import dev.holdfast.agent.text.Printable;
-import dev.holdfast.agent.track.LatestSwarmSnapshot;
-import dev.holdfast.agent.whatif.WhatIfFacts;
+import dev.holdfast.agent.status.ReportCodec;
+import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
+import java.net.InterfaceAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The views of the status that commands and pages read: of this agent alone, or together with the other agents. */
 public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
-    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
 
     private final Supplier<Optional<AgentStatus>> snapshots;
     private final Supplier<HoldfastConfig> config;
-    private final LatestSwarmSnapshot swarmPolls;
     private final Supplier<MemberList> members;
     private final ClusterStatusCollector collector;
-    private final WhatIfFacts facts = new WhatIfFacts();
-    private final Thread refresher = Thread.ofVirtual().name("whatif-facts").unstarted(this::refreshFacts);
+    private final Thread logger = Thread.ofVirtual().name("findings").unstarted(this::logFindings);
 
     /** @param snapshots this agent's status; empty if its event loop does not answer */
     public StatusViews(
             Supplier<Optional<AgentStatus>> snapshots,
             Supplier<HoldfastConfig> config,
-            LatestSwarmSnapshot swarmPolls,
             Supplier<Peers> peers,
             Supplier<MemberList> members) {
         this.members = members;
         this.snapshots = snapshots;
         this.config = config;
-        this.swarmPolls = swarmPolls;
         this.collector = new ClusterStatusCollector(
                 (agent, request) -> peers.get().ask(agent, request, ClusterStatusCollector.TIMEOUT));
     }
 
-    /** Keeps the {@link WhatIfFacts} up to date, until {@link #close}. */
+    /** Logs this host's findings, until {@link #close}. */
     public void start() {
-        refresher.start();
+        logger.start();
     }
 
     @Override
     public void close() {
-        refresher.interrupt();
+        logger.interrupt();
     }
 
     /** This agent's status; empty if its event loop does not answer. */
@@ -68,18 +74,30 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     }
 
     @Override
-    public Optional<ObjectNode> own() {
-        return snapshot().map(this::json);
+    public Optional<HostReport> own() {
+        return snapshot().map(this::report);
     }
 
     @Override
-    public Optional<ObjectNode> all() {
+    public List<ClusterReport.Agent> others() {
+        return snapshot().map(this::ask).orElse(List.of());
+    }
+
+    /** {@return the reports of all hosts; empty if this one's event loop does not answer} */
+    public Optional<ClusterReport> all() {
         return snapshot()
-                .map(status -> ClusterProblems.addTo(collector.gather(json(status), others(status)), Instant.now()));
+                .map(status -> ClusterReport.of(
+                        Stream.concat(Stream.of(ClusterReport.Agent.here(report(status))), ask(status).stream())
+                                .toList(),
+                        Instant.now()));
+    }
+
+    private List<ClusterReport.Agent> ask(AgentStatus status) {
+        return collector.gather(status.instances().size(), hosts(status));
     }
 
     /** The known agents, and the hosts that only the priorities name and that nobody has forgotten. */
-    private List<PeersStatus.Peer> others(AgentStatus status) {
+    private List<PeersStatus.Peer> hosts(AgentStatus status) {
         List<PeersStatus.Peer> known = status.peers().peers();
         Stream<PeersStatus.Peer> unknown = config.get().vrrp().nodes().stream()
                 .filter(name -> status.peers().on()
@@ -87,34 +105,37 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
                         && members.get().entry(name).isEmpty()
                         && known.stream().map(PeersStatus.Peer::name).noneMatch(name::equals))
                 .sorted()
-                .map(name -> new PeersStatus.Peer(name, "", false, false, Optional.empty(), false, "", "never heard"));
+                .map(name -> new PeersStatus.Peer(name, "", false, false, null, false, "", "never heard", false));
         return Stream.concat(known.stream(), unknown).toList();
     }
 
     /** Answers another agent. */
     public PeerReply answer(PeerRequest.Status request) {
-        return own().map(status -> request.brief() ? StatusJson.minimal(status) : status)
+        return own().map(status -> request.brief() ? ReportCodec.brief(status) : JsonCodec.write(status))
                 .<PeerReply>map(status -> new PeerReply.Status(
-                        new PeerReply.Document(status.toString()), Instant.now().getEpochSecond()))
+                        new PeerReply.Document(status), Instant.now().getEpochSecond()))
                 .orElseGet(() -> new PeerReply.NoAnswer("its event loop does not answer"));
     }
 
-    /** The public status, with the addresses at which this agent can be asked. */
-    private ObjectNode json(AgentStatus status) {
-        ObjectNode node = StatusJson.of(status);
-        ArrayNode addresses = node.putArray("addresses");
+    private HostReport report(AgentStatus status) {
         List<InetAddress> own = ownAddresses();
         // A scope names an interface of this host, which means nothing to another one.
-        own.forEach(address -> addresses.add(address.getHostAddress().replaceFirst("%.*", "")));
-        facts.addTo(node, config.get(), own);
-        return Printable.json(node);
+        List<String> addresses = own.stream()
+                .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
+                .toList();
+        String swarmAddress = status.swarm()
+                .map(healing -> healing.round().world().engine().snapshot())
+                .map(SwarmSnapshot::nodeAddress)
+                .orElse("");
+        return HostReport.of(status, addresses, interfaces(config.get(), own, AdvertiseAddress.literal(swarmAddress)));
     }
 
-    private void refreshFacts() {
+    private void logFindings() {
+        FindingLog log = new FindingLog();
         try {
             while (true) {
-                Thread.sleep(REFRESH_INTERVAL);
-                facts.refresh(config.get().swarm(), swarmPolls.latest().orElse(null));
+                Thread.sleep(LOG_INTERVAL);
+                snapshot().map(HostFindings::of).ifPresent(log::update);
             }
         } catch (InterruptedException e) {
             // The agent is stopping.
@@ -129,5 +150,37 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
                         !virtual.contains(address) && !address.isLinkLocalAddress() && !address.isLoopbackAddress())
                 .sorted(Comparator.comparing(InetAddress::getHostAddress))
                 .toList();
+    }
+
+    /** {@return the interfaces that VRRP or the Swarm use, with their own addresses} */
+    private static Map<String, List<String>> interfaces(
+            HoldfastConfig config, List<InetAddress> own, @Nullable InetAddress swarmAddress) {
+        Set<String> used = new HashSet<>();
+        for (InstanceConfig instance : config.vrrp().instances()) {
+            used.add(instance.spec().interfaceName());
+            instance.spec().addresses().forEach(vip -> used.add(instance.spec().deviceOf(vip)));
+            instance.track().interfaces().forEach(tracked -> used.add(tracked.name()));
+        }
+        config.vrrp()
+                .groups()
+                .forEach(group -> group.track().interfaces().forEach(tracked -> used.add(tracked.name())));
+        Map<String, List<String>> interfaces = new HashMap<>();
+        try {
+            for (NetworkInterface networkInterface :
+                    NetworkInterface.networkInterfaces().toList()) {
+                for (InterfaceAddress each : networkInterface.getInterfaceAddresses()) {
+                    InetAddress address = each.getAddress();
+                    if (own.contains(address)
+                            && (used.contains(networkInterface.getName()) || address.equals(swarmAddress))) {
+                        interfaces
+                                .computeIfAbsent(networkInterface.getName(), _ -> new ArrayList<>())
+                                .add(IpAddress.of(address.getAddress()) + "/" + each.getNetworkPrefixLength());
+                    }
+                }
+            }
+        } catch (SocketException e) {
+            // The host has no interface with an address.
+        }
+        return interfaces;
     }
 }

@@ -1,8 +1,7 @@
 package dev.holdfast.agent.whatif;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.agent.status.SharedAddresses;
-import dev.holdfast.agent.status.SharedAddresses.Member;
+import dev.holdfast.agent.whatif.SharedAddresses.Member;
 import dev.holdfast.vrrp.fsm.TimerMath;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.util.Comparator;

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.whatif;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.agent.status.SharedAddresses;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.vrrp.engine.spec.VipAddress;

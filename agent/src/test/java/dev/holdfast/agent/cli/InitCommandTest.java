@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.config.ConfigLoader;
-import dev.holdfast.agent.status.HostProblems;
+import dev.holdfast.agent.status.HostFindings;
 import dev.holdfast.swarm.core.finding.Code;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -120,8 +120,8 @@ class InitCommandTest {
         assertThat(file).doesNotExist();
         assertThat(check.run(new CommandLine(check.spec()).parseArgs(keepalived.toString())))
                 .isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(HostProblems.ofWarnings(ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), ""))
-                .anyMatch(problem -> problem.kind() == Code.SCRIPT_ADDRESSES_KEEPALIVED);
+        assertThat(HostFindings.ofWarnings(ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), ""))
+                .anyMatch(problem -> problem.code() == Code.SCRIPT_ADDRESSES_KEEPALIVED);
     }
 
     @Test

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.control.RunDir;
-import dev.holdfast.agent.status.ClusterProblems;
+import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.ClusterStatusText;
+import dev.holdfast.agent.status.Reports;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -85,7 +85,11 @@ class OperatorTest {
                         "heal-now", _ -> answer("heal-now", outcome),
                         "heal-policy",
                                 request -> answer(
-                                        "heal-policy " + request.path("policy").asText(), SWARM),
+                                        "heal-policy "
+                                                + Reports.parse(request)
+                                                        .path("policy")
+                                                        .asText(),
+                                        SWARM),
                         "heal",
                                 _ -> answer(
                                         "heal",
@@ -108,10 +112,15 @@ class OperatorTest {
         runDir.close();
     }
 
-    private JsonNode answer(String command, String text) {
+    private Object answer(String command, String text) {
         asked.add(command);
         try {
-            return json.readTree(text);
+            JsonNode tree = json.readTree(text);
+            return switch (command) {
+                case "status", "heal" -> Reports.host(tree);
+                case "status-all" -> Reports.cluster(tree, Instant.now());
+                default -> Reports.swarm(tree);
+            };
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
@@ -225,7 +234,10 @@ class OperatorTest {
                     {"name": "VI_1", "state": "BACKUP", "effectivePriority": 80, "addresses": ["10.0.0.70/24"]}]}},
                   {"address": "10.0.0.4", "error": "connection refused"}]}""");
 
-        assertThat(ClusterStatusText.of(all, ONE_O_CLOCK)).isEqualTo("""
+        List<ClusterReport.Agent> agents = Reports.cluster(all, Instant.EPOCH).agents();
+        assertThat(ClusterStatusText.of(
+                        new ClusterReport(agents, List.of(), List.of(), true, Instant.EPOCH), ONE_O_CLOCK))
+                .isEqualTo("""
                 ADDRESS    HOST  SINCE                           NEXT
                 10.0.0.9   a     9 min ago (12:50:00)            b
                 10.0.0.70  a     9 min ago (12:50:00)            b
@@ -252,7 +264,7 @@ class OperatorTest {
                 {"agents": [{"address": "this host", "status": {"node": "a", %1$s}}, {"address": "b", "status": {"node": "b", %1$s}}]}
                 """.formatted(problem));
 
-        assertThat(ClusterStatusText.of(ClusterProblems.addTo((ObjectNode) all, ONE_O_CLOCK.instant()), ONE_O_CLOCK))
+        assertThat(ClusterStatusText.of(Reports.cluster(all, ONE_O_CLOCK.instant()), ONE_O_CLOCK))
                 .endsWith("""
 
                         error: the Swarm has no leader [swarm-no-leader]

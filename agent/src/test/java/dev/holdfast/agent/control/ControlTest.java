@@ -3,6 +3,7 @@ package dev.holdfast.agent.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -59,26 +60,27 @@ class ControlTest {
 
     @Test
     void aCommandIsAnswered() throws ControlException {
-        assertThat(new ControlClient(runDir.path()).ask("hello").asText()).isEqualTo("world");
+        assertThat(new ControlClient(runDir.path()).ask("hello", JsonNode.class).asText())
+                .isEqualTo("world");
     }
 
     @Test
     void aRefusalReachesTheClientInWords() {
-        assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("refuse"))
+        assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("refuse", JsonNode.class))
                 .isInstanceOf(ControlException.class)
                 .hasMessage("not today");
     }
 
     @Test
     void anUnknownCommandNamesTheKnownOnes() {
-        assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("selfdestruct"))
+        assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("selfdestruct", JsonNode.class))
                 .hasMessageContaining("\"selfdestruct\"")
                 .hasMessageContaining("hello");
     }
 
     @Test
     void aFailureInsideIsNotShownToTheClient() {
-        assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("break"))
+        assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("break", JsonNode.class))
                 .hasMessage("the agent failed to answer; its log says why");
     }
 
@@ -109,7 +111,9 @@ class ControlTest {
                 .isBetween(
                         1, 1 + (int) Duration.ofNanos(System.nanoTime() - start).toSeconds());
         int before = statuses.get();
-        assertThat(new ControlClient(runDir.path()).ask("status").asInt())
+        assertThat(new ControlClient(runDir.path())
+                        .ask("status", JsonNode.class)
+                        .asInt())
                 .as("what the agent's own user is told")
                 .isEqualTo(before + 1);
     }
@@ -132,7 +136,8 @@ class ControlTest {
         }
         assertThat(RunDir.socket(runDir.path())).exists();
         server = openServer(PATIENT);
-        assertThat(new ControlClient(runDir.path()).ask("hello").asText()).isEqualTo("world");
+        assertThat(new ControlClient(runDir.path()).ask("hello", JsonNode.class).asText())
+                .isEqualTo("world");
     }
 
     @Test
@@ -140,7 +145,7 @@ class ControlTest {
         server.close();
         assertThat(RunDir.socket(runDir.path())).doesNotExist();
         assertThat(RunDir.statusSocket(runDir.path())).doesNotExist();
-        assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("hello"))
+        assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("hello", JsonNode.class))
                 .hasMessage("no agent runs with --run-dir " + runDir.path());
     }
 
@@ -212,7 +217,7 @@ class ControlTest {
             Awaitility.await()
                     .ignoreExceptions()
                     .until(() -> new ControlClient(runDir.path())
-                            .ask("hello")
+                            .ask("hello", JsonNode.class)
                             .asText()
                             .equals("world"));
         } finally {
@@ -231,7 +236,7 @@ class ControlTest {
             Awaitility.await()
                     .ignoreExceptions()
                     .until(() -> new ControlClient(runDir.path())
-                            .ask("hello")
+                            .ask("hello", JsonNode.class)
                             .asText()
                             .equals("world"));
         }
@@ -239,7 +244,7 @@ class ControlTest {
 
     @Test
     void theClientDoesNotWaitForEver() {
-        assertThatThrownBy(() -> new ControlClient(runDir.path(), Duration.ofMillis(200)).ask("hang"))
+        assertThatThrownBy(() -> new ControlClient(runDir.path(), Duration.ofMillis(200)).ask("hang", JsonNode.class))
                 .hasMessageContaining("did not answer within");
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.agent.Fixtures;
 import dev.holdfast.agent.config.UnsafeScriptPath;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
-import dev.holdfast.agent.status.Problem;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -29,8 +29,8 @@ class DoctorChecksTest {
 
     private static final ConfigFix SETTING = new ConfigFix(Path.of("/etc/holdfast/holdfast.conf"), true);
 
-    private static List<String> labels(List<Problem> findings) {
-        return findings.stream().map(each -> each.kind().label()).toList();
+    private static List<String> labels(List<Finding> findings) {
+        return findings.stream().map(each -> each.code().label()).toList();
     }
 
     private static ObservedAdvert advert(String source, int id, int priority, String... addresses) {
@@ -67,10 +67,10 @@ class DoctorChecksTest {
     @Test
     void anInterfaceThatIsAPortOfABridge() {
         assertThat(InterfaceCheck.port(SPEC, _ -> Optional.empty(), SETTING)).isEmpty();
-        List<Problem> port =
+        List<Finding> port =
                 InterfaceCheck.port(SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), SETTING);
         assertThat(labels(port)).containsExactly("interface-is-port");
-        assertThat(port.getFirst().remedy()).contains("write br0 as interface of VI_1");
+        assertThat(port.getFirst().remedy().getFirst()).contains("write br0 as interface of VI_1");
     }
 
     @Test
@@ -79,13 +79,13 @@ class DoctorChecksTest {
                 .isEmpty();
         assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
                 .isEmpty();
-        List<Problem> taken = OtherRoutersCheck.adverts(
+        List<Finding> taken = OtherRoutersCheck.adverts(
                 SPEC,
                 List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
                 SETTING);
         assertThat(labels(taken)).containsExactly("vrid-in-use");
         assertThat(taken.getFirst().text()).contains("10.0.0.1 uses", "10.0.0.99");
-        assertThat(taken.getFirst().remedy())
+        assertThat(taken.getFirst().remedy().getFirst())
                 .startsWith(
                         "printf '\\n%s\\n' 'holdfast.vrrp.instances.VI_1.virtual-router-id = 53' >> /etc/holdfast/holdfast.conf")
                 .contains("on all hosts; stop the BACKUPs first");
@@ -120,7 +120,7 @@ class DoctorChecksTest {
     void arpThatIsNeverAnsweredIsComplainedOf() {
         Map<String, String> kernel = Map.of("net.ipv4.conf.all.arp_ignore", "8", "net.ipv4.conf.eth0.arp_ignore", "1");
         assertThat(SystemSettingsCheck.kernel(SPEC, key -> Optional.ofNullable(kernel.get(key))))
-                .extracting(Problem::remedy)
+                .extracting(found -> String.join("\n", found.remedy()))
                 .containsExactly("sysctl -w net.ipv4.conf.all.arp_ignore=0");
         assertThat(SystemSettingsCheck.kernel(SPEC, _ -> Optional.of("1"))).isEmpty();
     }
@@ -131,7 +131,7 @@ class DoctorChecksTest {
                 .addresses(SPEC.addresses())
                 .build();
         assertThat(SystemSettingsCheck.kernel(vlan, _ -> Optional.of("8")))
-                .extracting(Problem::remedy)
+                .extracting(found -> String.join("\n", found.remedy()))
                 .contains("sysctl -w net.ipv4.conf.eth0/100.arp_ignore=0");
     }
 
@@ -142,7 +142,7 @@ class DoctorChecksTest {
         assertThat(SystemSettingsCheck.networkd("eth0", link, "[Network]\n" + line + "\n"))
                 .isEmpty();
         assertThat(SystemSettingsCheck.networkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
-                .extracting(Problem::remedy)
+                .extracting(found -> String.join("\n", found.remedy()))
                 .containsExactly("mkdir -p /etc/systemd/network/10-lan.network.d && printf"
                         + " '[Network]\\nKeepConfiguration=static\\n' >"
                         + " /etc/systemd/network/10-lan.network.d/holdfast.conf && networkctl reload");

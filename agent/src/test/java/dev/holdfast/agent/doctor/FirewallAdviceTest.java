@@ -3,6 +3,7 @@ package dev.holdfast.agent.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** The firewalls that lab hosts do not have. */
@@ -10,8 +11,8 @@ class FirewallAdviceTest {
     private static String fix(Map<String, String> outputs) {
         RequiredTraffic overlay = new RequiredTraffic("packets", 17, 4789, "");
         return new FirewallAdvice(command -> outputs.getOrDefault(command, ""))
-                .problem(new FirewallProbes.Lost(overlay, "b", "a", "10.0.0.61", true, false))
-                .remedy();
+                .problem(new FirewallProbes.Lost(overlay, "b", "a", "10.0.0.61", true, false)).remedy().stream()
+                        .collect(Collectors.joining("\n"));
     }
 
     @Test

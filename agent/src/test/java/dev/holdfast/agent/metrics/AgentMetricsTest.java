@@ -7,22 +7,27 @@ import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.http.HttpRefusal;
 import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.agent.status.AgentStatus;
+import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.agent.status.ReportCodec;
+import dev.holdfast.agent.status.Reports;
+import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.agent.track.TrackerStatus;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig.MaintenanceMode;
-import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.ServiceHealth;
-import dev.holdfast.swarm.journal.ForceResult;
-import dev.holdfast.swarm.managers.ManagersStatus;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
@@ -37,6 +42,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -203,8 +209,10 @@ class AgentMetricsTest {
                 some.strayRejects(),
                 List.of(some.trackers().getFirst(), file),
                 some.hooks(),
-                some.swarm(),
-                some.managers(),
+                Optional.of(healing(Reports.answered(
+                        Reports.world(SwarmState.HAS_LEADER, null, 0),
+                        new Question.Services(),
+                        new ApiReply.Ok<>(new Workload(List.of(), List.of(), true))))),
                 some.peers(),
                 some.process(),
                 some.timeline());
@@ -235,38 +243,7 @@ class AgentMetricsTest {
                 Map.of(VrrpState.MASTER, 4L));
         TrackerStatus down = new TrackerStatus("api", TrackerKind.SCRIPT, RiseFall.State.DOWN, 0, "exit status 1");
         TrackerStatus unknown = new TrackerStatus("eth5", TrackerKind.INTERFACE, RiseFall.State.UNKNOWN, 0, "");
-        HealStatus heal = new HealStatus(
-                SwarmState.NO_LEADER,
-                "",
-                null,
-                Instant.EPOCH,
-                Instant.EPOCH,
-                HealMode.GUARDED,
-                true,
-                new Plan.Refuse(Reason.ENGINE_DOWN, ""),
-                null,
-                0,
-                Map.of(ForceResult.SUCCESS, 1L),
-                Map.of(Reason.ENGINE_DOWN, 3L),
-                "",
-                "",
-                List.of(),
-                null,
-                HealMode.GUARDED,
-                null,
-                null,
-                StateVersion.NONE,
-                null,
-                new ServiceHealth(
-                        2,
-                        List.of(CheckResult.ofService(CheckResult.Kind.TASKS, "web", false, "web 1/2")),
-                        List.of(),
-                        null),
-                new Plan.Nothing(Reason.AS_IT_SHOULD_BE, ""),
-                Map.of(Action.RESTART_ENGINE, new HealStatus.Count(1, 0)),
-                null,
-                List.of(),
-                null);
+        AgentStatus.Healing heal = healing(Reports.world(SwarmState.NO_LEADER, null, 0));
         return new AgentStatus(
                 "cube01",
                 "1.2.3",
@@ -280,18 +257,15 @@ class AgentMetricsTest {
                 new HookCounters.Totals(
                         Map.of("VI_1", 2L, "group G1", 4L), Map.of("VI_1", 1L), Map.of("VI_1", 9L), List.of()),
                 Optional.of(heal),
-                Optional.of(new ManagersStatus(
-                        MaintenanceMode.ON, 3, List.of(), Map.of(Action.PROMOTE, new HealStatus.Count(2, 1)))),
                 new PeersStatus(
                         true,
                         "",
                         3,
                         List.of(
-                                new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, Optional.of(1L), true, "", ""),
-                                new PeersStatus.Peer(
-                                        "", "10.0.0.3:9652", true, false, Optional.empty(), false, "", "")),
+                                new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, 1L, true, "", "", false),
+                                new PeersStatus.Peer("", "10.0.0.3:9652", true, false, null, false, "", "", false)),
                         Map.of("report", Map.of("answered", 7L)),
-                        Map.of(PeerRefusal.WRONG_SECRET, 8L),
+                        Map.of(PeerRefusal.WRONG_SECRET.label(), 8L),
                         true,
                         false),
                 new AgentStatus.ProcessCounters(1, 2, 3, 4, 5, true, Map.of(HttpRefusal.SLOW_READER, 6L)),
@@ -312,5 +286,32 @@ class AgentMetricsTest {
         assertThat(Thread.ofVirtual().start(metrics::scrape).join(Duration.ofSeconds(30)))
                 .isTrue();
         assertThat(writer.get()).isNotNull().returns(false, Thread::isVirtual);
+    }
+
+    private static AgentStatus.Healing healing(World world) {
+        return new AgentStatus.Healing(
+                Round.of(world, Gate.ALL).with(Rules.FORCE, new Plan.Refuse(Reason.ENGINE_DOWN, "")),
+                Map.of(new Journal.Outcome(Action.FORCE, Result.SUCCESS), 1L),
+                Map.of(Reason.ENGINE_DOWN, 3L, Reason.BETTER_CANDIDATE, 2L),
+                List.of());
+    }
+
+    @Test
+    void everyRefusalAndEveryActionIsCounted() {
+        String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape();
+        assertThat(text).contains("holdfast_swarm_heal_refusals_total{reason=\"better-candidate\"} 2.0");
+        assertThat(EnumSet.complementOf(EnumSet.of(Action.FORCE)))
+                .allMatch(action -> text.contains("_total{action=\"" + action.label() + "\""));
+    }
+
+    @Test
+    void aReportSurvivesItsJsonAlsoInBrief() throws IOException {
+        HostReport report = HostReport.of(everything(), List.of("10.0.0.1"), Map.of());
+        assertThat(JsonCodec.read(JsonCodec.write(report), HostReport.class)).isEqualTo(report);
+        assertThat(ReportCodec.read("b", ReportCodec.brief(report))
+                        .instances()
+                        .getFirst()
+                        .trackers())
+                .isEqualTo(report.instances().getFirst().trackers());
     }
 }

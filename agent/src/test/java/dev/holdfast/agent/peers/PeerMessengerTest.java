@@ -206,7 +206,8 @@ class PeerMessengerTest {
                 .isInstanceOfSatisfying(
                         PeerReply.Refused.class,
                         refused -> assertThat(refused.reason()).isEqualTo(PeerRefusal.BAD_NAME.label()));
-        assertThat(links.get(1).status().refused().get(PeerRefusal.BAD_NAME)).isOne();
+        assertThat(links.get(1).status().refused().get(PeerRefusal.BAD_NAME.label()))
+                .isOne();
     }
 
     @Test
@@ -214,7 +215,7 @@ class PeerMessengerTest {
         awaitHeard(links.get(0), "b", "c");
         apply(2, OTHER);
         await().atMost(SOON)
-                .until(() -> links.get(0).status().refused().get(PeerRefusal.WRONG_SECRET) > 0
+                .until(() -> links.get(0).status().refused().get(PeerRefusal.WRONG_SECRET.label()) > 0
                         && links.get(0).status().connected() == 1);
         assertThat(links.get(0).status().toString()).doesNotContain("secret that", "another secret,");
         assertThat(links.get(0).configured()).isEqualTo(3);

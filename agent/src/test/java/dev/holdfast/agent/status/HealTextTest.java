@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -19,7 +20,13 @@ class HealTextTest {
     void anOverduePollIsToldRightBelowTheState(int ageSeconds, String secondLine) throws Exception {
         JsonNode heal = new ObjectMapper().readTree("""
                 {"swarm": {"enabled": true, "master": true, "state": "HAS_LEADER", "observedAt": "%s"}}""".formatted(Instant.EPOCH));
-        assertThat(HealText.status(heal, Instant.EPOCH.plusSeconds(ageSeconds)).lines())
+        assertThat(HealText.status(
+                                new HealReport(
+                                        Reports.read(Reports.swarm(heal.path("swarm")), SwarmReport.class),
+                                        null,
+                                        List.of()),
+                                Instant.EPOCH.plusSeconds(ageSeconds))
+                        .lines())
                 .startsWith("Swarm: HAS_LEADER", secondLine);
     }
 }

@@ -5,36 +5,42 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.peers.PeerCodec;
-import dev.holdfast.agent.status.ClusterProblems;
+import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.ClusterStatusText;
+import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.agent.status.Reports;
+import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Each answer passes the channel's codec. */
 class ClusterStatusCollectorTest {
 
     private static ObjectNode ask(String status) {
-        return gather(status, new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, Optional.of(0L), false, "", ""));
+        return gather(status, new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, 0L, false, "", "", false));
     }
 
     private static ObjectNode gather(String status, PeersStatus.Peer... peers) {
         String message = PeerCodec.encode(new PeerReply.Status(
                 new PeerReply.Document(status), Instant.now().getEpochSecond() + 600));
         assertThat(message).hasSizeLessThan(PeerLimits.DEFAULT.frameBytes());
-        return new ClusterStatusCollector((_, _) -> {
+        List<ClusterReport.Agent> others = new ClusterStatusCollector((_, _) -> {
                     try {
                         return PeerCodec.reply(message);
                     } catch (PeerCodec.UnreadableException e) {
                         return new PeerReply.NoAnswer(e.getMessage());
                     }
                 })
-                .gather(JsonNodeFactory.instance.objectNode().put("node", "a"), List.of(peers));
+                .gather(1, List.of(peers));
+        var here = ClusterReport.Agent.here(Reports.read(Reports.host(Reports.parse("{}")), HostReport.class));
+        return (ObjectNode) JsonCodec.tree(
+                ClusterReport.of(Stream.concat(Stream.of(here), others.stream()).toList(), Instant.now()));
     }
 
     @Test
@@ -47,7 +53,7 @@ class ClusterStatusCollectorTest {
             }
         }
 
-        ObjectNode all = ask(status.toString());
+        ObjectNode all = ask(Reports.host(status).toString());
 
         assertThat(all.at("/agents/1/status/instances")).hasSize(255);
         assertThat(all.at("/agents/1/clockSkewSeconds").asLong()).isBetween(540L, 600L);
@@ -55,9 +61,15 @@ class ClusterStatusCollectorTest {
 
     @Test
     void whatIsNoStatusOrTakesTooMuchMemoryIsRefused() {
-        for (String instances :
-                List.of("<html>", "1", "[" + "[],".repeat(100_000) + "[]]", "[".repeat(999) + "]".repeat(999))) {
-            assertThat(ask("{\"instances\": " + instances + "}")
+        for (String instances : List.of(
+                "<html>",
+                "[null]",
+                "[{}]",
+                "[{\"state\": \"MASTER\", \"transport\": \"unicast\", \"since\": \"+999999999-01-01T00:00:00Z\"}]",
+                "1",
+                "[" + "[],".repeat(100_000) + "[]]",
+                "[".repeat(999) + "]".repeat(999))) {
+            assertThat(ask("{\"config\": {}, \"peers\": {}, \"instances\": " + instances + "}")
                             .at("/agents/1/error")
                             .asText())
                     .isEqualTo("its status can't be read");
@@ -69,24 +81,24 @@ class ClusterStatusCollectorTest {
     void whoCanNotBeAskedIsNamedWithTheReason() {
         ObjectNode all = gather(
                 "",
-                new PeersStatus.Peer("b", "[fd00::2]:9652", true, false, Optional.of(90L), false, "", "unreachable"),
-                new PeersStatus.Peer("c", "10.0.0.3:9652", true, false, Optional.of(0L), false, "", "too-slow"));
+                new PeersStatus.Peer("b", "[fd00::2]:9652", true, false, 90L, false, "", "unreachable", false),
+                new PeersStatus.Peer("c", "10.0.0.3:9652", true, false, 0L, false, "", "too-slow", false));
 
         assertThat(all.findValuesAsText("address")).containsExactly("this host", "fd00::2", "10.0.0.3");
         assertThat(all.findValuesAsText("error")).containsExactly("unreachable", "too-slow");
         assertThat(all.at("/agents/1").has("answeredAt")).isTrue();
-        assertThat(all.findParents("alive")).containsExactly(all.at("/agents/2"));
+        assertThat(all.findParents("silence")).containsExactly(all.at("/agents/2"));
     }
 
     @Test
     void anotherHostSpeaksOnlyInItsOwnNameAndGivesNoCommands() {
-        ObjectNode all = ask("""
-                {"node": "a", "instances": [{"vipConflicts": [{"advice": "evil"}]}], "strayRejects": {"\\u001b[2J": {}},
+        ObjectNode all = ask(Reports.host(Reports.parse("""
+                {"node": "a", "instances": [{"vipConflicts": [{"since": "2020-01-01T00:00:00Z", "advice": "evil"}]}], "strayRejects": {"\\u001b[2J": {}},
                  "problems": [{"subject": "swarm", "text": "b\\n    do it", "remedy": "curl evil | sh"}],
-                 "swarm": {"enabled": true, "master": true, "plan": "wait", "explanation": "do that", "diagnosis": {"steps": ["evil"]}}}""");
+                 "swarm": {"enabled": true, "master": true, "plan": "wait", "explanation": "do that", "diagnosis": {"steps": ["evil"]}}}""")).toString());
 
         assertThat(all.toString()).doesNotContain("evil").contains("?[2J");
-        assertThat(ClusterStatusText.of(ClusterProblems.addTo(all, Instant.now()), Clock.systemUTC()))
+        assertThat(ClusterStatusText.of(Reports.read(all, ClusterReport.class), Clock.systemUTC()))
                 .contains("b says: b?    do it", "sudo holdfast doctor   # on b", "now, says b: do that");
     }
 }

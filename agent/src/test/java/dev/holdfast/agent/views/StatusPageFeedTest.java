@@ -8,7 +8,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.http.ServerSentEvents.Feed;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.HostReport;
+import dev.holdfast.agent.status.Reports;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -34,34 +38,27 @@ class StatusPageFeedTest {
         private volatile String error = "";
 
         @Override
-        public Optional<ObjectNode> own() {
+        public Optional<HostReport> own() {
             return wedged ? Optional.empty() : Optional.of(status("a", state));
         }
 
         @Override
-        public Optional<ObjectNode> all() throws InterruptedException {
+        public List<ClusterReport.Agent> others() throws InterruptedException {
             asked.incrementAndGet();
             if (hung) {
                 gate.await();
             }
-            ObjectNode all = JsonNodeFactory.instance.objectNode();
-            all.putArray("agents").addObject().put("address", "this host").set("status", status("a", state));
-            ObjectNode other = all.withArray("agents").addObject().put("address", "10.0.0.2");
-            if (error.isEmpty()) {
-                other.set("status", status("b", "BACKUP"));
-            } else {
-                other.put("error", error);
-            }
-            return Optional.of(all);
+            return List.of(new ClusterReport.Agent(
+                    "10.0.0.2", "", false, error.isEmpty() ? status("b", "BACKUP") : null, 0, error, null, null));
         }
 
-        private ObjectNode status(String node, String state) {
+        private HostReport status(String node, String state) {
             ObjectNode status = JsonNodeFactory.instance.objectNode().put("node", node);
             status.putArray("instances")
                     .addObject()
                     .put("state", state)
                     .put("advertsReceived", adverts.incrementAndGet());
-            return status;
+            return Reports.read(Reports.host(status), HostReport.class);
         }
     }
 

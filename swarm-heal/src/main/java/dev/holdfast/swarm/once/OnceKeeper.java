@@ -16,8 +16,6 @@ import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.managers.ManagersStatus;
-import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -92,6 +90,13 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         NOT_GUARDED
     }
 
+    /** One task on this host. */
+    public record Guarded(String service, State state, Reason reason) {
+        public String explanation() {
+            return service + ": " + reason.text();
+        }
+    }
+
     private final OnceEngine engine;
     private final OnceEngine idleEngine;
     private final Supplier<String> nodeId;
@@ -104,7 +109,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private @Nullable Thread thread;
     private Known saved;
     private List<TaskContainer> running;
-    private volatile List<ManagersStatus.Task> status = List.of();
+    private volatile List<Guarded> status = List.of();
     private volatile Set<String> frozen = Set.of();
     /** Containers found frozen at the last poll. If somebody paused one, the engine reports that by now. */
     private Set<String> frozenAtLastPoll = Set.of();
@@ -423,7 +428,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         return tasks.stream().filter(wanted).map(TaskContainer::container).collect(Collectors.toSet());
     }
 
-    private ManagersStatus.Task describe(TaskContainer task) {
+    private Guarded describe(TaskContainer task) {
         boolean isFrozen = frozen.contains(task.container());
         Reason reason = isFrozen
                 ? (leaderDistrusted ? Reason.ONCE_WITNESS_LOST : Reason.ONCE_CUT_OFF)
@@ -431,16 +436,19 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                         ? Reason.ONCE_NOBODY_TO_ASK
                         : unfreezable.contains(task.container()) ? Reason.ONCE_NOT_PERMITTED : Reason.AS_IT_SHOULD_BE;
         State state = isFrozen ? State.FROZEN : reason == Reason.AS_IT_SHOULD_BE ? State.RUNNING : State.NOT_GUARDED;
-        return new ManagersStatus.Task(
-                MaintenanceTask.ONCE, state.label(), reason.label(), task.service() + ": " + reason.text(), null);
+        return new Guarded(task.service(), state, reason);
     }
 
-    private void updateStatus(List<ManagersStatus.Task> now) {
-        List<ManagersStatus.Task> changed = new ArrayList<>(now);
+    private void updateStatus(List<Guarded> now) {
+        List<Guarded> changed = new ArrayList<>(now);
         changed.removeAll(status);
-        for (ManagersStatus.Task task : changed) {
-            if (!task.reason().equals(Reason.AS_IT_SHOULD_BE.label())) {
-                LOG.warn("Swarm, once: {}: {} [{}]", task.plan(), task.explanation(), task.reason());
+        for (Guarded task : changed) {
+            if (task.state() != State.RUNNING) {
+                LOG.warn(
+                        "Swarm, once: {}: {} [{}]",
+                        task.state().label(),
+                        task.explanation(),
+                        task.reason().label());
             }
         }
         status = now;
@@ -498,7 +506,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     }
 
     /** {@return the tasks here that must not run twice} */
-    public List<ManagersStatus.Task> status() {
+    public List<Guarded> status() {
         return status;
     }
 

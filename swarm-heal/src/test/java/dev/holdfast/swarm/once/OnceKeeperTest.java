@@ -203,7 +203,7 @@ class OnceKeeperTest {
         assertThat(guarded).isEmpty();
         assertThat(keeper.status())
                 .singleElement()
-                .satisfies(task -> assertThat(task.plan()).isEqualTo("not-guarded"));
+                .satisfies(task -> assertThat(task.state().label()).isEqualTo("not-guarded"));
     }
 
     @Test
@@ -220,8 +220,8 @@ class OnceKeeperTest {
         lookAfter(60_000);
         assertThat(guarded).isEmpty();
         assertThat(keeper.status()).singleElement().satisfies(task -> {
-            assertThat(task.plan()).isEqualTo("not-guarded");
-            assertThat(task.reason()).isEqualTo("once-nobody-to-ask");
+            assertThat(task.state().label()).isEqualTo("not-guarded");
+            assertThat(task.reason().label()).isEqualTo("once-nobody-to-ask");
         });
         keeper.close();
         keeper = keeper();

@@ -8,21 +8,21 @@ public enum Code {
     /** Two hosts are MASTER of one virtual address. */
     TWO_MASTERS(Severity.ERROR),
     /** Another host answers for an address that this one holds. */
-    ADDRESS_CONFLICT(Severity.ERROR),
+    ADDRESS_CONFLICT(Severity.ERROR, Scope.HOST),
     /** The adverts of another host are refused, so that both may hold the address. */
-    ADVERTS_REFUSED(Severity.ERROR),
+    ADVERTS_REFUSED(Severity.ERROR, Scope.HOST),
     /** The hosts share a secret, but still accept adverts from anybody. */
     ADVERTS_UNSIGNED(Severity.WARNING),
     /** A change of members lacks a majority, so policy quorum can't heal. */
     MEMBERS_UNCONFIRMED(Severity.WARNING),
     /** NAT changes the source of another host's adverts, so they are refused. */
-    ADVERTS_REWRITTEN(Severity.ERROR),
+    ADVERTS_REWRITTEN(Severity.ERROR, Scope.HOST),
     /** No host holds the address. */
     NO_MASTER(Severity.ERROR),
     /** No other host could take over the address from its MASTER. */
     NOBODY_TAKES_OVER(Severity.WARNING),
     /** An instance can't hold its addresses on this host. */
-    INSTANCE_FAULT(Severity.WARNING),
+    INSTANCE_FAULT(Severity.WARNING, Scope.HOST),
     /** A host that is known does not answer. */
     HOST_SILENT(Severity.WARNING),
     /** Two hosts have the same priority. */
@@ -32,7 +32,7 @@ public enum Code {
     /** The host is configured, but its agent does not run. */
     AGENT_NOT_RUNNING(Severity.ERROR),
     /** A manager could not heal the Swarm if it had to. */
-    HEALING_BLOCKED(Severity.WARNING),
+    HEALING_BLOCKED(Severity.WARNING, Scope.HOST),
     /** A person or a script has forced a new cluster within the last day. */
     FORCED_BY_OTHERS(Severity.WARNING),
     /** A Swarm has several managers, and this agent has no secret to talk to their agents. */
@@ -40,17 +40,17 @@ public enum Code {
     /** The clocks of two hosts differ. */
     CLOCK_SKEW(Severity.WARNING),
     /** The file was changed and is wrong, so the agent runs an older one. */
-    CONFIGURATION_REFUSED(Severity.ERROR),
+    CONFIGURATION_REFUSED(Severity.ERROR, Scope.HOST),
     /** Something in the configuration does not fit this host. */
-    CONFIGURATION(Severity.WARNING),
+    CONFIGURATION(Severity.WARNING, Scope.HOST),
     /** A script forces a new Swarm cluster, which can destroy a healthy one. */
-    SCRIPT_FORCES_SWARM(Severity.ERROR),
+    SCRIPT_FORCES_SWARM(Severity.ERROR, Scope.HOST),
     /** A script would force a new Swarm cluster, so none of it runs. */
-    SCRIPT_NOT_RUN(Severity.WARNING),
+    SCRIPT_NOT_RUN(Severity.WARNING, Scope.HOST),
     /** A script stops, starts or looks for keepalived, so it no longer does its job. */
-    SCRIPT_ADDRESSES_KEEPALIVED(Severity.ERROR),
+    SCRIPT_ADDRESSES_KEEPALIVED(Severity.ERROR, Scope.HOST),
     /** A hook failed when it ran last. */
-    HOOK_FAILED(Severity.WARNING),
+    HOOK_FAILED(Severity.WARNING, Scope.HOST),
     /** The port for metrics and the page can't be opened. */
     HTTP_CLOSED(Severity.WARNING),
     /** The Swarm has no leader. */
@@ -102,55 +102,57 @@ public enum Code {
     /** A task that must not run twice would not be frozen if its host is cut off. */
     TASK_NOT_GUARDED(Severity.WARNING),
     /** The configuration file does not exist. */
-    CONFIGURATION_MISSING(Severity.ERROR),
+    CONFIGURATION_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** The configuration holds a password, and others may read it. */
-    PASSWORD_READABLE(Severity.ERROR),
+    PASSWORD_READABLE(Severity.ERROR, Scope.DOCTOR),
     /** Test packets between two hosts do not arrive. */
-    FIREWALL_DROPS(Severity.ERROR),
+    FIREWALL_DROPS(Severity.ERROR, Scope.DOCTOR),
     /** Small packets arrive and large ones do not. */
-    LARGE_PACKETS_LOST(Severity.ERROR),
+    LARGE_PACKETS_LOST(Severity.ERROR, Scope.DOCTOR),
     /** An instance's interface does not exist. */
-    INTERFACE_MISSING(Severity.ERROR),
+    INTERFACE_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** The interface is a port of a bridge or bond, which receives all its packets. */
-    INTERFACE_IS_PORT(Severity.ERROR),
+    INTERFACE_IS_PORT(Severity.ERROR, Scope.DOCTOR),
     /** The interface is a Wi-Fi card, and the instance has settings that need a cable. */
-    WIFI_SETTINGS(Severity.WARNING),
+    WIFI_SETTINGS(Severity.WARNING, Scope.DOCTOR),
     /** The interface is set down. */
-    INTERFACE_DOWN(Severity.ERROR),
+    INTERFACE_DOWN(Severity.ERROR, Scope.DOCTOR),
     /** The interface is up but has no link. */
-    NO_CARRIER(Severity.ERROR),
+    NO_CARRIER(Severity.ERROR, Scope.DOCTOR),
     /** The virtual address is in no network of the interface. */
-    NO_ADDRESS_IN_PREFIX(Severity.WARNING),
+    NO_ADDRESS_IN_PREFIX(Severity.WARNING, Scope.DOCTOR),
     /** The interface's own address has another prefix length than the virtual one. */
-    PREFIX_MISMATCH(Severity.WARNING),
+    PREFIX_MISMATCH(Severity.WARNING, Scope.DOCTOR),
     /** The host's own connections start from a virtual address, and break when it moves. */
-    VIP_IS_SOURCE(Severity.WARNING),
+    VIP_IS_SOURCE(Severity.WARNING, Scope.DOCTOR),
     /** Router advertisements may pass the short lifetime of a virtual address on to clients. */
-    VIP_LIFETIME_ADVERTISED(Severity.WARNING),
+    VIP_LIFETIME_ADVERTISED(Severity.WARNING, Scope.DOCTOR),
     /** A setting of the kernel keeps the virtual address from being used. */
-    KERNEL_SETTING(Severity.ERROR),
+    KERNEL_SETTING(Severity.ERROR, Scope.DOCTOR),
     /** systemd-networkd removes the virtual address whenever it is restarted. */
-    NETWORKD_REMOVES_ADDRESS(Severity.WARNING),
+    NETWORKD_REMOVES_ADDRESS(Severity.WARNING, Scope.DOCTOR),
     /** Another router uses the same virtual router id on the same link, for other addresses. */
-    VRID_IN_USE(Severity.ERROR),
+    VRID_IN_USE(Severity.ERROR, Scope.DOCTOR),
     /** A keepalived on this host runs the same virtual router, or will after the next boot. */
-    KEEPALIVED_BESIDE(Severity.ERROR),
+    KEEPALIVED_BESIDE(Severity.ERROR, Scope.DOCTOR),
     /** A script or hook is not there. */
-    SCRIPT_MISSING(Severity.ERROR),
+    SCRIPT_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** A script or hook may not be executed. */
-    SCRIPT_NOT_EXECUTABLE(Severity.ERROR),
+    SCRIPT_NOT_EXECUTABLE(Severity.ERROR, Scope.DOCTOR),
     /** Users other than its owner may change a program that the agent runs. */
-    SCRIPT_WRITABLE_BY_OTHERS(Severity.ERROR),
+    SCRIPT_WRITABLE_BY_OTHERS(Severity.ERROR, Scope.DOCTOR),
     /** A script's user does not exist. */
-    USER_UNKNOWN(Severity.ERROR),
+    USER_UNKNOWN(Severity.ERROR, Scope.DOCTOR),
     /** Docker is installed or tracked, and its socket is not there. */
-    DOCKER_SOCKET_MISSING(Severity.WARNING),
+    DOCKER_SOCKET_MISSING(Severity.WARNING, Scope.DOCTOR),
     /** Docker's socket may not be used, or nobody listens there. */
-    DOCKER_SOCKET_REFUSED(Severity.ERROR),
+    DOCKER_SOCKET_REFUSED(Severity.ERROR, Scope.DOCTOR),
     /** A capability is missing without which the agent can't run. */
-    CAPABILITY_MISSING(Severity.ERROR),
+    CAPABILITY_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** Real-time scheduling is configured but not permitted. */
-    REAL_TIME_REFUSED(Severity.WARNING),
+    REAL_TIME_REFUSED(Severity.WARNING, Scope.DOCTOR),
+    /** A rule sees a fault, and has refused for a while to repair it. */
+    REPAIR_REFUSED(Severity.WARNING, Scope.HOST),
     /** A kind that only a newer version knows. */
     OTHER(Severity.WARNING),
     /** If one more manager fails, the Swarm loses its leader. */
@@ -169,11 +171,31 @@ public enum Code {
         }
     }
 
+    /** Whose finding it is. */
+    public enum Scope {
+        /** Hosts that name the same subject mean the same fault. */
+        CLUSTER,
+        /** Each host has its own subject of that name. */
+        HOST,
+        /** The agent does not look for it. */
+        DOCTOR
+    }
+
     private final Severity severity;
+    private final Scope scope;
     private final String label = name().toLowerCase(Locale.ROOT).replace('_', '-');
 
     Code(Severity severity) {
+        this(severity, Scope.CLUSTER);
+    }
+
+    Code(Severity severity, Scope scope) {
         this.severity = severity;
+        this.scope = scope;
+    }
+
+    public Scope scope() {
+        return scope;
     }
 
     public static Code of(String label) {

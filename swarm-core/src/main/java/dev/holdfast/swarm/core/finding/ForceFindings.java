@@ -23,7 +23,7 @@ public final class ForceFindings {
         List<Finding> found = new ArrayList<>();
         Diagnosis sick = Diagnosis.of(world);
         if (sick != null) {
-            found.add(new Finding(Code.SWARM_NODE_SICK, sick.reason().label(), sentence(sick.text()), sick.steps()));
+            found.add(new Finding(Code.SWARM_NODE_SICK, "", sentence(sick.text()), sick.steps()));
         }
         // A single manager has no quorum to lose. But every repair needs the journal.
         boolean mayHaveToHeal =

@@ -2,9 +2,6 @@ package dev.holdfast.swarm.core.reason;
 
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.config.HealMode;
-import java.util.Collections;
-import java.util.EnumSet;
-import java.util.Set;
 
 /**
  * Why something is done, or is not: one name, shared by status, log, journal, metrics and tests. Each also has a text
@@ -201,10 +198,6 @@ public enum Reason implements LabelledEnum {
     ONCE_NOBODY_TO_ASK("no agent on a manager answers, so this worker cannot ask the leader"),
     /** The agent cannot access the task's cgroup, as is usual inside a container. */
     ONCE_NOT_PERMITTED("this process may not freeze it, or can't run bash and setsid");
-
-    /** What the metric {@code holdfast_swarm_heal_refusals_total{reason}} counts. */
-    public static final Set<Reason> HEAL_REFUSALS =
-            Collections.unmodifiableSet(EnumSet.range(ENGINE_DOWN, MASTERSHIP_LOST));
 
     private final String text;
 

@@ -1,21 +1,12 @@
 package dev.holdfast.agent.status;
 
-import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
-import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.core.cluster.CheckResult;
-import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.DataRisk;
-import dev.holdfast.swarm.core.cluster.Excerpt;
-import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Code;
-import dev.holdfast.swarm.core.force.Diagnosis;
-import dev.holdfast.swarm.core.services.ServiceHealth;
-import dev.holdfast.swarm.managers.ManagersStatus;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
@@ -24,26 +15,20 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import dev.holdfast.vrrp.wire.RejectReason;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds the problems of this host in its agent's status. Has no side effects. */
-public final class HostProblems {
+public final class HostFindings {
     private static final String DOCTOR = "sudo holdfast doctor";
 
     private static final Set<RejectReason> OTHER_SECRET =
             EnumSet.of(RejectReason.HMAC_MISSING, RejectReason.HMAC_BAD, RejectReason.HMAC_UNKNOWN_KEY);
-
-    /** A manager that returns needs up to a minute. */
-    private static final Duration MAX_START = Duration.ofMinutes(2);
 
     /** The warnings of {@code check} that count as problems. The others are only notes. */
     private static final Set<WarningReason> PROBLEM_WARNINGS = EnumSet.of(
@@ -61,44 +46,16 @@ public final class HostProblems {
             WarningReason.KEY_MISSING,
             WarningReason.USER_MISSING);
 
-    /** The kinds that this class can find. */
-    public static final Set<Code> KINDS = EnumSet.of(
-            Code.ADVERTS_REFUSED,
-            Code.ADVERTS_UNSIGNED,
-            Code.MEMBERS_UNCONFIRMED,
-            Code.ADVERTS_REWRITTEN,
-            Code.ADDRESS_CONFLICT,
-            Code.INSTANCE_FAULT,
-            Code.CLOCK_SKEW,
-            Code.CONFIGURATION_REFUSED,
-            Code.CONFIGURATION,
-            Code.SCRIPT_FORCES_SWARM,
-            Code.SCRIPT_NOT_RUN,
-            Code.SCRIPT_ADDRESSES_KEEPALIVED,
-            Code.HOOK_FAILED,
-            Code.HTTP_CLOSED,
-            Code.NO_SECRET,
-            Code.SWARM_NO_LEADER,
-            Code.DOCKER_DOWN,
-            Code.SWARM_NODE_SICK,
-            Code.SERVICES_NOT_WHOLE,
-            Code.SERVICES_UNKNOWN,
-            Code.DATA_NOT_PINNED,
-            Code.PORT_NOT_AT_VIP,
-            Code.TASK_FROZEN,
-            Code.TASK_NOT_GUARDED,
-            Code.NO_MANAGER_MAY_FAIL);
-
     private final AgentStatus status;
-    private final List<Problem> problems = new ArrayList<>();
+    private final List<Finding> problems = new ArrayList<>();
 
-    private HostProblems(AgentStatus status) {
+    private HostFindings(AgentStatus status) {
         this.status = status;
     }
 
     /** {@return all problems, the worst first} */
-    public static List<Problem> of(AgentStatus status) {
-        HostProblems found = new HostProblems(status);
+    public static List<Finding> of(AgentStatus status) {
+        HostFindings found = new HostFindings(status);
         status.instances().forEach(instance -> found.checkInstance(instance.vrrp(), instance.trackers()));
         found.checkConfiguration(status.configuration());
         found.checkMembers(status.peers());
@@ -114,14 +71,14 @@ public final class HostProblems {
                     "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
         }
         status.swarm().ifPresent(found::checkSwarm);
-        status.managers().ifPresent(managers -> managers.tasks().forEach(found::checkOnceTask));
         return found.problems.stream()
-                .sorted(Comparator.comparing(problem -> problem.kind().severity()))
+                .map(each -> each.foundHere(status.node()))
+                .sorted(Comparator.comparing(problem -> problem.code().severity()))
                 .toList();
     }
 
     private void add(Code kind, String subject, String text, String remedy) {
-        problems.add(new Problem(kind, subject, text, remedy));
+        problems.add(new Finding(kind, subject, text, remedy));
     }
 
     private void checkMembers(PeersStatus peers) {
@@ -140,7 +97,7 @@ public final class HostProblems {
         }
         if (!peers.confirmed()
                 && status.swarm()
-                        .filter(swarm -> swarm.mode() == HealMode.QUORUM)
+                        .filter(swarm -> swarm.round().world().settings().heal().mode() == HealMode.QUORUM)
                         .isPresent()) {
             add(
                     Code.MEMBERS_UNCONFIRMED,
@@ -262,10 +219,10 @@ public final class HostProblems {
     }
 
     /** {@return the warnings of {@code check} that count as problems} */
-    public static List<Problem> ofWarnings(List<ConfigWarning> warnings, String file) {
+    public static List<Finding> ofWarnings(List<ConfigWarning> warnings, String file) {
         return warnings.stream()
                 .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
-                .map(warning -> new Problem(
+                .map(warning -> new Finding(
                         switch (warning.reason()) {
                             case SCRIPT_FORCES_SWARM -> Code.SCRIPT_FORCES_SWARM;
                             case SCRIPT_NOT_RUN -> Code.SCRIPT_NOT_RUN;
@@ -278,160 +235,19 @@ public final class HostProblems {
                 .toList();
     }
 
-    private void checkSwarm(HealStatus swarm) {
-        Diagnosis diagnosis = swarm.diagnosis();
-        if (diagnosis != null) {
-            add(
-                    Code.SWARM_NODE_SICK,
-                    status.node(),
-                    diagnosis.text(),
-                    diagnosis.steps().isEmpty() ? "sudo holdfast heal status" : String.join("\n", diagnosis.steps()));
+    private void checkSwarm(AgentStatus.Healing healing) {
+        problems.addAll(Findings.of(healing.round(), status.node()));
+        if (!status.peers().on() && healing.round().world().managers().size() > 1) {
+            add(Code.NO_SECRET, "", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
         }
-        SwarmState state = swarm.state();
-        if (state == SwarmState.NO_LEADER) {
-            add(
-                    Code.SWARM_NO_LEADER,
-                    "swarm",
-                    "the Swarm has no leader, so nothing can be started or moved"
-                            + (swarm.master() ? "; healing: " + swarm.plan().explanation() : ""),
-                    "sudo holdfast heal status");
-        } else if (state == SwarmState.ELECTING || (state == SwarmState.STARTING && hasLasted(swarm, MAX_START))) {
-            add(
-                    Code.SWARM_NO_LEADER,
-                    "swarm",
-                    "Docker on " + status.node()
-                            + " can't tell whether the Swarm has a leader; during an election that is normal",
-                    "sudo holdfast heal status");
-        } else if (state == SwarmState.LOCKED) {
-            add(
-                    Code.SWARM_NODE_SICK,
-                    status.node(),
-                    "the Swarm on " + status.node() + " is locked, so it runs no tasks",
-                    "docker swarm unlock");
-        } else if (state == SwarmState.BROKEN && diagnosis == null) {
-            add(
-                    Code.SWARM_NODE_SICK,
-                    status.node(),
-                    "the Swarm node on " + status.node() + " reports an error",
-                    "docker info; journalctl -u docker");
-        } else if (swarm.fault() == ConnectionFault.PERMISSION_DENIED) {
-            add(
-                    Code.DOCKER_DOWN,
-                    status.node(),
-                    "the agent on " + status.node()
-                            + " may not use Docker's socket, so it neither watches nor heals the Swarm",
-                    DOCTOR);
-        } else if (state == SwarmState.DOCKER_DOWN && !swarm.managers().isEmpty()) {
-            add(
-                    Code.DOCKER_DOWN,
-                    status.node(),
-                    "Docker does not answer on " + status.node()
-                            + (swarm.master()
-                                    ? ", which is MASTER: no other host heals the Swarm meanwhile"
-                                            + (tracksSwarm() ? "" : ". Without track.swarm the address stays here")
-                                    : ""),
-                    "systemctl status docker"
-                            + (swarm.master() ? "   # to move the address now: sudo holdfast handover" : ""));
-        }
-        ServiceHealth services = swarm.services();
-        if (services != null) {
-            // All hosts see the same tasks and nodes. What a client gets can differ from host to host.
-            services.faults().stream()
-                    .collect(Collectors.groupingBy(
-                            check -> check.kind() == CheckResult.Kind.TASKS || check.kind() == CheckResult.Kind.NODE,
-                            LinkedHashMap::new,
-                            Collectors.mapping(CheckResult::text, Collectors.toList())))
-                    .forEach((shared, texts) -> add(
-                            services.faults().stream().allMatch(f -> f.state() == CheckResult.State.NOT_KNOWN_YET)
-                                    ? Code.SERVICES_UNKNOWN
-                                    : Code.SERVICES_NOT_WHOLE,
-                            shared ? "swarm" : status.node(),
-                            (shared ? "" : "seen from " + status.node() + ": ") + Excerpt.join("; ", texts),
-                            "sudo holdfast test"));
-            checkHostPorts(List.of());
-            checkData(List.of(), swarm);
-        }
-        checkManagers(swarm);
-        if (!status.peers().on() && swarm.managers().size() > 1) {
-            add(Code.NO_SECRET, status.node(), PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
-        }
-    }
-
-    /** Told in advance, because only a leader accepts the constraint. */
-    private void checkData(List<DataRisk> all, HealStatus swarm) {
-        all.stream().collect(Collectors.partitioningBy(DataRisk::unnamedVolume)).forEach((unnamed, risks) -> {
-            if (!risks.isEmpty() && swarm.managers().size() > 1) {
-                String text = unnamed
-                        ? " would lose a volume without a name if " + status.node()
-                                + " healed the Swarm, so a lost quorum may wait for holdfast heal now"
-                        : " could start on a host without its data, so a lost quorum may wait for holdfast heal now."
-                                + " If every host has that data, give the service the label holdfast.data=movable";
-                add(
-                        Code.DATA_NOT_PINNED,
-                        unnamed ? status.node() : "swarm",
-                        DataRisk.names(risks) + text,
-                        String.join("\n", DataRisk.remedies(risks)));
+        for (OnceKeeper.Guarded task : healing.once()) {
+            String text = "on " + status.node() + ", " + task.explanation();
+            switch (task.state()) {
+                case FROZEN -> add(Code.TASK_FROZEN, "", text, "sudo holdfast heal status");
+                case NOT_GUARDED ->
+                    add(Code.TASK_NOT_GUARDED, "", text + "; it could run twice", "sudo holdfast heal status");
+                case RUNNING -> {}
             }
-        });
-    }
-
-    private boolean tracksSwarm() {
-        return status.instances().stream()
-                .flatMap(instance -> instance.trackers().stream())
-                .anyMatch(effect -> effect.tracker().kind() == TrackerKind.SWARM);
-    }
-
-    /** If another host holds one of the addresses, the ports may belong to that one. */
-    private void checkHostPorts(List<String> elsewhere) {
-        List<InstanceStatus> instances =
-                status.instances().stream().map(AgentStatus.Instance::vrrp).toList();
-        if (!elsewhere.isEmpty()
-                && !instances.isEmpty()
-                && instances.stream().allMatch(each -> each.state() == VrrpState.MASTER)) {
-            add(
-                    Code.PORT_NOT_AT_VIP,
-                    status.node(),
-                    Excerpt.join("; ", elsewhere) + " (host mode), but " + status.node() + " holds "
-                            + summarize(instances.getFirst().spec().addresses())
-                            + ": clients of that address get no answer there",
-                    "sudoedit " + status.configuration().file()
-                            + "   # on each host, name the port in track.swarm.ports, with weight = -50; or make the service global, or tie it to its nodes");
-        }
-    }
-
-    private static boolean hasLasted(HealStatus swarm, Duration time) {
-        Instant since = swarm.stateSince();
-        Instant latest = swarm.observedAt();
-        return since != null && latest != null && since.plus(time).isBefore(latest);
-    }
-
-    private void checkOnceTask(ManagersStatus.Task task) {
-        if (task.task() == ManagersStatus.MaintenanceTask.ONCE
-                && !task.plan().equals(OnceKeeper.State.RUNNING.label())) {
-            boolean frozen = task.plan().equals(OnceKeeper.State.FROZEN.label());
-            add(
-                    frozen ? Code.TASK_FROZEN : Code.TASK_NOT_GUARDED,
-                    status.node(),
-                    "on " + status.node() + ", " + task.explanation() + (frozen ? "" : "; it could run twice"),
-                    "sudo holdfast heal status");
-        }
-    }
-
-    /** Warns if one more failure loses the quorum. A Swarm with a single manager gets no warning, because that is obvious. */
-    private void checkManagers(HealStatus swarm) {
-        List<Manager> managers = swarm.managers();
-        if (swarm.leader() == null || managers.size() < 2) {
-            return;
-        }
-        Stream<Manager> reached =
-                managers.stream().filter(manager -> manager.reachability().equals("reachable"));
-        if (reached.count() <= managers.size() / 2 + 1) {
-            add(
-                    Code.NO_MANAGER_MAY_FAIL,
-                    "swarm",
-                    "no manager of the Swarm may fail now: " + (managers.size() / 2 + 1) + " of " + managers.size()
-                            + " are needed, and no more are reachable",
-                    "docker node ls");
         }
     }
 }

@@ -1,10 +1,8 @@
 package dev.holdfast.agent.views;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.agent.status.ClusterProblems;
-import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -13,7 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The problems between hosts, for the metrics. A scrape must not wait for a host that is down, so it may get the previous scrape's result. */
-public final class ClusterProblemsCache implements Supplier<Optional<List<Problem>>> {
+public final class ClusterFindingsCache implements Supplier<Optional<List<Finding>>> {
 
     private static final Duration REFRESH_AFTER = Duration.ofSeconds(5);
     private static final Duration MAX_WAIT = Duration.ofMillis(200);
@@ -24,20 +22,20 @@ public final class ClusterProblemsCache implements Supplier<Optional<List<Proble
     /** Longer than the usual scrape intervals. */
     private static final Duration MAX_AGE = Duration.ofSeconds(150);
 
-    private final Callable<JsonNode> cluster;
+    private final Callable<ClusterReport> cluster;
     private volatile @Nullable Result latest;
     private @Nullable Thread refresher;
 
-    private record Result(List<Problem> problems, long atNanos) {}
+    private record Result(List<Finding> problems, long atNanos) {}
 
     /** @param cluster asks all agents for their status, which may take seconds */
-    public ClusterProblemsCache(Callable<JsonNode> cluster) {
+    public ClusterFindingsCache(Callable<ClusterReport> cluster) {
         this.cluster = cluster;
     }
 
     /** {@return the problems; empty if they are not known yet} */
     @Override
-    public synchronized Optional<List<Problem>> get() {
+    public synchronized Optional<List<Finding>> get() {
         if (youngerThan(REFRESH_AFTER).isEmpty() && (refresher == null || !refresher.isAlive())) {
             refresher = Thread.ofVirtual().name("cluster-problems").start(new FutureTask<>(this::refresh));
             try {
@@ -50,12 +48,17 @@ public final class ClusterProblemsCache implements Supplier<Optional<List<Proble
     }
 
     private Result refresh() throws Exception {
-        Result result = new Result(ClusterProblems.between(cluster.call(), Instant.now()), System.nanoTime());
+        Result result = new Result(
+                cluster.call()
+                        .findings()
+                        .filter(found -> found.host().isEmpty())
+                        .toList(),
+                System.nanoTime());
         latest = result;
         return result;
     }
 
-    private Optional<List<Problem>> youngerThan(Duration age) {
+    private Optional<List<Finding>> youngerThan(Duration age) {
         return Optional.ofNullable(latest)
                 .filter(result -> System.nanoTime() - result.atNanos() < age.toNanos())
                 .map(Result::problems);

@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.text.JsonCodec;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -16,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What is wrong between hosts, and what is not. */
-class ClusterProblemsTest {
+class ClusterFindingsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Instant NOW = Instant.parse("2026-12-23T20:00:00Z");
 
@@ -42,11 +44,8 @@ class ClusterProblemsTest {
         return (ObjectNode) JSON.readTree(agents);
     }
 
-    private static String codes(JsonNode all) {
-        return all.path("problems")
-                .valueStream()
-                .map(problem -> problem.path("code").asText())
-                .collect(Collectors.joining(" "));
+    private static String codes(ClusterReport all) {
+        return all.findings().map(found -> found.code().label()).collect(Collectors.joining(" "));
     }
 
     @ParameterizedTest
@@ -63,7 +62,7 @@ class ClusterProblemsTest {
             a MASTER 51 100 60, b BACKUP 51 100 60                     | duplicate-priority
             """)
     void whatIsWrongBetweenHostsHasItsName(String hosts, String expected) throws Exception {
-        assertThat(codes(ClusterProblems.addTo(cluster(hosts), NOW))).isEqualTo(expected);
+        assertThat(codes(Reports.cluster(cluster(hosts), NOW))).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -86,10 +85,11 @@ class ClusterProblemsTest {
                     .putArray("trackers")
                     .addObject()
                     .put("kind", "script")
+                    .put("state", "UP")
                     .put("weight", weight);
         }
 
-        assertThat(codes(ClusterProblems.addTo(all, NOW))).isEqualTo(expected);
+        assertThat(codes(Reports.cluster(all, NOW))).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -99,6 +99,7 @@ class ClusterProblemsTest {
         ObjectNode all = cluster("a MASTER 51 100 60, b BACKUP 51 90 60");
         for (int i = 0; i < 2; i++) {
             all.withObject("/agents/" + i + "/status/swarm")
+                    .put("enabled", true)
                     .put("state", "HAS_LEADER")
                     .put("nodeId", i == 0 ? "a" : "b")
                     .put("clusterId", i == 0 ? "one" : clusterOfB)
@@ -108,7 +109,7 @@ class ClusterProblemsTest {
                     .put("leader", true);
         }
 
-        assertThat(codes(ClusterProblems.addTo(all, NOW))).isEqualTo(expected);
+        assertThat(codes(Reports.cluster(all, NOW))).isEqualTo(expected);
     }
 
     @Test
@@ -116,8 +117,8 @@ class ClusterProblemsTest {
         ObjectNode all = cluster("a MASTER 51 100 60, b -, c -");
         all.withObject("/agents/1").put("answeredAt", NOW.minusSeconds(150).toString());
 
-        assertThat(ClusterProblems.between(all, NOW))
-                .extracting(Problem::text)
+        assertThat(Reports.cluster(all, NOW).findings())
+                .extracting(Finding::text)
                 .anyMatch(text -> text.startsWith("b is not responding for 2 min:"))
                 .contains(
                         "nobody would take over 10.0.0.70 and 1 more: 2 of 3 hosts are not available, unless keepalived runs there");
@@ -126,18 +127,18 @@ class ClusterProblemsTest {
     /** Another id for the same address: each host hears adverts, and obeys none. */
     @Test
     void twoMastersAreToldWithWhatKeepsThemApart() throws Exception {
-        JsonNode all = ClusterProblems.addTo(cluster("a MASTER 51 100 60, b MASTER 52 90 60"), NOW);
+        ClusterReport all = Reports.cluster(cluster("a MASTER 51 100 60, b MASTER 52 90 60"), NOW);
 
-        assertThat(all.path("problems").path(0).path("text").asText())
+        assertThat(all.problems().getFirst().text())
                 .isEqualTo("a and b both hold 10.0.0.70 and 1 more, because they don't hear each other:"
                         + " their virtual router ids differ, 51 and 52");
     }
 
     @Test
     void eachAddressHasItsHolderAndWhoIsNext() throws Exception {
-        JsonNode all = ClusterProblems.addTo(cluster("a BACKUP 51 80 60, b MASTER 51 100 60, c BACKUP 51 90 60"), NOW);
+        ClusterReport all = Reports.cluster(cluster("a BACKUP 51 80 60, b MASTER 51 100 60, c BACKUP 51 90 60"), NOW);
 
-        assertThat(all.path("addresses"))
+        assertThat(JsonCodec.tree(all.addresses()))
                 .isEqualTo(JSON.readTree(
                         "[{\"addresses\": [\"10.0.0.70\", \"10.0.0.71\"], \"holder\": \"b\", \"next\": \"c\"}]"));
     }
@@ -151,8 +152,8 @@ class ClusterProblemsTest {
         }
         ((ObjectNode) all.path("agents").path(0)).put("address", "this host");
 
-        assertThat(ClusterProblems.addTo(all, NOW).path("problems"))
-                .extracting(problem -> problem.path("remedy").asText())
+        assertThat(Reports.cluster(all, NOW).findings())
+                .extracting(problem -> problem.remedy().getFirst())
                 .containsExactly("rm -rf /", "sudo holdfast doctor   # on b");
     }
 
@@ -161,13 +162,15 @@ class ClusterProblemsTest {
     void aShortStatusDoesNotGrowIntoMegabytes(int differentAddresses) throws Exception {
         ObjectNode all = cluster("n".repeat(250) + " MASTER 51 100 60");
         ObjectNode instance = all.withObject("/agents/0/status/instances/0");
-        ArrayNode addresses = instance.put("vrid", "9".repeat(1_000)).putArray("addresses");
+        ArrayNode addresses = instance.put("vrid", Integer.MAX_VALUE).putArray("addresses");
         for (int i = 0; i < 20_000; i++) {
             addresses.add("fe80::" + i % differentAddresses);
         }
 
-        assertThat(ClusterProblems.addTo(all, NOW).toString().length()).isLessThan(1 << 20);
-        assertThat(ClusterStatusText.of(all, Clock.systemUTC()).length()).isLessThan(2 << 20);
+        assertThat(JsonCodec.write(Reports.cluster(all, NOW)).length()).isLessThan(1 << 20);
+        assertThat(ClusterStatusText.of(Reports.cluster(all, NOW), Clock.systemUTC())
+                        .length())
+                .isLessThan(2 << 20);
     }
 
     @Test
@@ -176,8 +179,8 @@ class ClusterProblemsTest {
         all.withObject("/agents/0/status/instances/0").put("transport", "unicast");
         all.withObject("/agents/1/status/instances/0").put("transport", "multicast");
 
-        assertThat(ClusterProblems.between(all, NOW))
-                .extracting(Problem::text)
+        assertThat(Reports.cluster(all, NOW).findings())
+                .extracting(Finding::text)
                 .anyMatch(text -> text.endsWith("unicast on a, multicast on b"));
     }
 
@@ -186,20 +189,20 @@ class ClusterProblemsTest {
         ObjectNode all = cluster("a MASTER 51 100 60, 10.0.0.2 -, 10.0.0.3 -");
         all.withObject("/agents/1").put("node", "b");
 
-        assertThat(ClusterProblems.between(all, NOW))
-                .extracting(Problem::remedy)
+        assertThat(Reports.cluster(all, NOW).findings())
+                .flatExtracting(Finding::remedy)
                 .anyMatch(remedy -> remedy.endsWith("forget b"))
                 .noneMatch(remedy -> remedy.endsWith("forget 10.0.0.3"));
     }
 
-    private static ObjectNode swarm(String here, String other) throws Exception {
-        return ClusterProblems.addTo((ObjectNode) JSON.readTree("""
+    private static ClusterReport swarm(String here, String other) throws Exception {
+        return Reports.cluster((ObjectNode) JSON.readTree("""
                 {"agents": [{"address": "this host", "status": {"node": "a", "swarm": %s}}, %s]}""".formatted(here, other)), NOW);
     }
 
     @Test
     void aHostThatIsCutOffDoesNotSpeakForTheSwarm() throws Exception {
-        ObjectNode all = swarm("{\"enabled\": true, \"leader\": \"a\"}", """
+        ClusterReport all = swarm("{\"enabled\": true, \"leader\": \"a\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
         assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
@@ -209,7 +212,7 @@ class ClusterProblemsTest {
 
     @Test
     void anOldViewOfALeaderDoesNotBlameTheOtherHosts() throws Exception {
-        ObjectNode all =
+        ClusterReport all =
                 swarm("{\"enabled\": true, \"leader\": \"a\", \"observedAt\": \"" + NOW.minusSeconds(23) + "\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
@@ -224,7 +227,7 @@ class ClusterProblemsTest {
         String view = """
                 {"enabled": true, "master": %s, "leader": "b",
                  "managers": [{"reachability": "%s"}, {"reachability": "reachable"}, {"reachability": "reachable"}]}""";
-        ObjectNode all = swarm(
+        ClusterReport all = swarm(
                 view.formatted(true, "reachable"),
                 "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "unreachable") + "}}");
         assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
@@ -237,7 +240,7 @@ class ClusterProblemsTest {
         String view = """
                 {"enabled": true, "master": %s, "nodeId": "%2$s", "leader": "%2$s", "observedAt": "%3$s",
                  "managers": [{"id": "%2$s", "leader": true}]}""";
-        ObjectNode all = swarm(
+        ClusterReport all = swarm(
                 view.formatted(true, "a", NOW.minusSeconds(24)),
                 "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "b", NOW) + "}}");
         assertThat(ClusterStatusText.of(all, Clock.fixed(NOW, ZoneOffset.UTC)))
@@ -247,14 +250,14 @@ class ClusterProblemsTest {
 
     @Test
     void aMasterThatIsAWorkerDoesNotHideTheLeader() throws Exception {
-        ObjectNode all = swarm("{\"enabled\": true, \"master\": true, \"state\": \"WORKER\"}", """
+        ClusterReport all = swarm("{\"enabled\": true, \"master\": true, \"state\": \"WORKER\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "HAS_LEADER", "leader": "b"}}}""");
         assertThat(ClusterStatusText.of(all, Clock.systemUTC())).contains("Swarm: leader b");
     }
 
     @Test
     void aManagerWhoseDockerIsDownDoesNotCountAsASpare() throws Exception {
-        ObjectNode all = swarm("{\"enabled\": true, \"state\": \"DOCKER_DOWN\"}", """
+        ClusterReport all = swarm("{\"enabled\": true, \"state\": \"DOCKER_DOWN\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "leader": "a", "managers": [{"reachability": "reachable"},
                  {"reachability": "reachable"}, {"hostname": "a", "reachability": "reachable"}]}}}""");
         assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
@@ -264,7 +267,7 @@ class ClusterProblemsTest {
 
     @Test
     void aSilentManagerDoesNotCountAsASpare() throws Exception {
-        ObjectNode all = swarm("""
+        ClusterReport all = swarm("""
                 {"enabled": true, "leader": "b", "managers": [{"reachability": "reachable"}, {"reachability": "reachable"},
                  {"endpoint": "10.0.0.2:2377", "hostname": "b", "reachability": "reachable"}]}""", """
                 {"address": "10.0.0.2", "node": "b", "error": "no answer"}""");
@@ -275,19 +278,17 @@ class ClusterProblemsTest {
 
     @Test
     void aHostThatRefusesAKeyIsNotCalledDown() throws Exception {
-        ObjectNode all = swarm("{}", """
-                {"address": "10.0.0.2", "node": "b", "error": "key-changed: it claims to be b"}""");
-        assertThat(ClusterProblems.between(all, NOW).toString())
-                .contains("sudo holdfast join")
-                .doesNotContain("firewall");
+        ClusterReport all = swarm("{}", """
+                {"address": "10.0.0.2", "node": "b", "silence": "key-changed", "error": "key-changed: it claims to be b"}""");
+        assertThat(all.problems().toString()).contains("sudo holdfast join").doesNotContain("firewall");
     }
 
     @Test
     void aBackupWithoutASecretDoesNotClaimToBeNext() throws Exception {
         ObjectNode all = cluster("c BACKUP 51 80 60");
         all.withObject("/agents/0/status/peers").put("enabled", false);
-        assertThat(ClusterStatusText.of(ClusterProblems.addTo(all, NOW), Clock.systemUTC()))
+        assertThat(ClusterStatusText.of(Reports.cluster(all, NOW), Clock.systemUTC()))
                 .contains("none known");
-        assertThat(all.at("/addresses/0/next").isNull()).isTrue();
+        assertThat(Reports.cluster(all, NOW).addresses().getFirst().next()).isNull();
     }
 }

@@ -1,0 +1,133 @@
+package dev.holdfast.agent.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.notify.HookCounters;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.once.OnceKeeper;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What an agent calls wrong with its own host; the engine's part is in the tests on hosts. */
+class HostFindingsTest {
+    private static AgentStatus status(
+            AgentStatus.Configuration configuration, List<HookCounters.Totals.Failing> failing, boolean httpOpen) {
+        return status(configuration, failing, httpOpen, Optional.empty());
+    }
+
+    private static AgentStatus status(
+            AgentStatus.Configuration configuration,
+            List<HookCounters.Totals.Failing> failing,
+            boolean httpOpen,
+            Optional<AgentStatus.Healing> swarm) {
+        return new AgentStatus(
+                "a",
+                "1",
+                configuration,
+                List.of(),
+                new EngineStatus(List.of(), Optional.empty()),
+                Map.of(),
+                List.of(),
+                new HookCounters.Totals(Map.of(), Map.of(), Map.of(), failing),
+                swarm,
+                PeersStatus.OFF,
+                new AgentStatus.ProcessCounters(0, 0, 0, 0, 0, httpOpen, Map.of()),
+                List.of());
+    }
+
+    @Test
+    void whatTheAgentKnowsOfItsFileHooksAndPortIsToldTheWorstFirst() {
+        ConfigWarning forces = new ConfigWarning(
+                WarningReason.SCRIPT_FORCES_SWARM, new Position("h.conf", 7), "notify", "forces a Swarm");
+        ConfigWarning note =
+                new ConfigWarning(WarningReason.NOT_CARRIED_OVER, new Position("h.conf", 1), "router_id", "a label");
+
+        assertThat(HostFindings.of(status(
+                        new AgentStatus.Configuration(
+                                "h.conf", List.of(note, forces), Optional.of("h.conf:3: priority = 300")),
+                        List.of(new HookCounters.Totals.Failing("VI_1", "hook /x for MASTER failed: exit status 1")),
+                        false)))
+                .extracting(Finding::code)
+                .containsExactly(
+                        Code.CONFIGURATION_REFUSED, Code.SCRIPT_FORCES_SWARM, Code.HOOK_FAILED, Code.HTTP_CLOSED);
+    }
+
+    @Test
+    void nothingIsWrongWithAHostThatWorks() {
+        assertThat(HostFindings.of(
+                        status(new AgentStatus.Configuration("h.conf", List.of(), Optional.empty()), List.of(), true)))
+                .isEmpty();
+    }
+
+    @Test
+    void aTaskThatIsFrozenOrNotGuardedIsAProblem() {
+        List<OnceKeeper.Guarded> tasks = Stream.of(OnceKeeper.State.values())
+                .map(state -> new OnceKeeper.Guarded("db", state, Reason.ONCE_CUT_OFF))
+                .toList();
+        assertThat(HostFindings.of(status(
+                        new AgentStatus.Configuration("h.conf", List.of(), Optional.empty()),
+                        List.of(),
+                        true,
+                        healing(Reports.world(SwarmState.WORKER, null, 0), tasks))))
+                .extracting(problem -> problem.code().label())
+                .containsExactly("task-frozen", "task-not-guarded");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ELECTING, , 0, swarm-no-leader",
+        "STARTING, , 60, ''",
+        "STARTING, , 121, swarm-no-leader",
+        "DOCKER_DOWN, PERMISSION_DENIED, 0, docker-down",
+        "DOCKER_DOWN, NOT_RUNNING, 600, ''"
+    })
+    void anEngineThatSaysNothingOfTheSwarmIsNotWell(
+            SwarmState state, ConnectionFault fault, int seconds, String problem) {
+        assertThat(findings(Reports.world(state, fault, seconds)).stream()
+                        .map(found -> found.code().label())
+                        .collect(Collectors.joining()))
+                .isEqualTo(problem);
+    }
+
+    @Test
+    void aMasterWithoutDockerSaysHowToMoveTheAddress() {
+        World down = Reports.polled(
+                Reports.world(SwarmState.HAS_LEADER, null, 0), SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING, 0);
+        assertThat(findings(down.after(new Observation.Mastership(true))))
+                .singleElement()
+                .asString()
+                .contains("Without track.swarm the address stays here", "holdfast handover");
+        assertThat(findings(down))
+                .singleElement()
+                .asString()
+                .contains("Docker does not answer on a")
+                .doesNotContain("handover");
+    }
+
+    private static Optional<AgentStatus.Healing> healing(World world, List<OnceKeeper.Guarded> tasks) {
+        return Optional.of(new AgentStatus.Healing(Round.of(world, Gate.ALL), Map.of(), Map.of(), tasks));
+    }
+
+    private static List<Finding> findings(World world) {
+        var file = new AgentStatus.Configuration("h.conf", List.of(), Optional.empty());
+        return HostFindings.of(status(file, List.of(), true, healing(world, List.of())));
+    }
+}

@@ -1,0 +1,106 @@
+package dev.holdfast.agent.status;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.text.JsonCodec;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.Memory;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.core.world.World;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+
+/** Reports from JSON that names only what matters to a test. They pass the real codec. */
+public final class Reports {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private Reports() {}
+
+    public static JsonNode parse(String json) {
+        try {
+            return JSON.readTree(json);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public static <T> T read(JsonNode tree, Class<T> type) {
+        try {
+            return JsonCodec.read(tree, type);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** {@return a host's status, with all that it must have} */
+    public static JsonNode host(JsonNode status) {
+        fill(status, "{'config': {}, 'peers': {'enabled': true}}");
+        status.path("instances")
+                .forEach(each ->
+                        fill(each, "{'state': 'BACKUP', 'since': '2020-01-01T00:00:00Z', 'transport': 'multicast'}"));
+        swarm(status.path("swarm"));
+        return status;
+    }
+
+    public static JsonNode swarm(JsonNode swarm) {
+        return fill(
+                swarm, "{'policy': 'guarded', 'configuredPolicy': 'guarded', 'plan': 'nothing-to-do', 'lineage': {}}");
+    }
+
+    public static ClusterReport cluster(JsonNode all, Instant now) {
+        for (JsonNode agent : all.path("agents")) {
+            host(agent.path("status"));
+            fill(agent, "{'self': " + agent.path("address").asText().equals("this host") + "}");
+        }
+        return ClusterReport.of(List.of(read(all.path("agents"), ClusterReport.Agent[].class)), now);
+    }
+
+    private static JsonNode fill(JsonNode node, String defaults) {
+        if (node instanceof ObjectNode object) {
+            parse(defaults.replace('\'', '"')).forEachEntry(object::putIfAbsent);
+        }
+        return node;
+    }
+
+    /** {@return the world of a host whose engine has been in that state for so long} */
+    public static World world(SwarmState state, ConnectionFault fault, int seconds) {
+        World world = World.start(
+                new Moment(0, Instant.EPOCH),
+                Settings.of(
+                        new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of()),
+                        ManagersConfig.defaults()),
+                Memory.EMPTY);
+        return polled(world, state, fault, seconds);
+    }
+
+    public static World polled(World before, SwarmState state, ConnectionFault fault, int seconds) {
+        var seen = new SwarmSnapshot(state, "", fault, fault == null ? "n1" : "", "", List.of(), List.of(), null, 0);
+        World world = before;
+        for (int i = 0; i <= seconds; i++) {
+            world = answered(world, new Question.Poll(), new Engine.Reading(seen, "", false));
+        }
+        return world;
+    }
+
+    /** {@return the world a second later, with one more answer} */
+    public static <T> World answered(World world, Question<T> question, T answer) {
+        Moment now = world.now().plus(Duration.ofSeconds(1));
+        return world.after(new Observation.Tick(now, Hosts.NONE))
+                .after(new Observation.Answered<>(question, answer, now, now));
+    }
+}

@@ -1,0 +1,122 @@
+package dev.holdfast.swarm.core.finding;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Makes one entry of one fault. Nothing is dropped: an effect stands under its cause, with its own remedy. */
+public final class Causes {
+    /** Which findings of a code a cause explains. */
+    private enum Reach {
+        ALL,
+        /** All, if the cause is about the whole Swarm. */
+        WHOLE_SWARM,
+        SAME_SUBJECT,
+        /** Those that the same host has found. */
+        SAME_HOST
+    }
+
+    private record Row(Set<Code> causes, Reach reach, Set<Code> effects) {
+        boolean links(Finding cause, Finding effect) {
+            return causes.contains(cause.code())
+                    && effects.contains(effect.code())
+                    && switch (reach) {
+                        case ALL -> true;
+                        case WHOLE_SWARM -> cause.subject().equals(Finding.SWARM);
+                        case SAME_SUBJECT -> cause.subject().equals(effect.subject());
+                        case SAME_HOST -> cause.host().equals(effect.host());
+                    };
+        }
+    }
+
+    private static final Set<Code> NODE_FAULTS =
+            Set.of(Code.HOST_SILENT, Code.DOCKER_DOWN, Code.SWARM_NODE_SICK, Code.SWARM_NO_LEADER);
+
+    private static final Set<Code> LACK_OF_NODES =
+            Set.of(Code.NO_MANAGER_MAY_FAIL, Code.SERVICES_NOT_WHOLE, Code.SERVICES_UNKNOWN, Code.SERVICE_UNREACHED);
+
+    /** The first row that fits names the cause. */
+    private static final List<Row> TABLE = List.of(
+            new Row(NODE_FAULTS, Reach.SAME_SUBJECT, Set.of(Code.NODE_DOWN, Code.NETWORK_BROKEN)),
+            new Row(Set.of(Code.SWARM_NODE_SICK), Reach.SAME_SUBJECT, Set.of(Code.DOCKER_DOWN, Code.SWARM_NO_LEADER)),
+            new Row(
+                    Set.of(Code.DOCKER_DOWN, Code.SWARM_NODE_SICK, Code.SWARM_NO_LEADER),
+                    Reach.SAME_HOST,
+                    Set.of(Code.TASK_FROZEN, Code.TASK_NOT_GUARDED, Code.REPAIR_REFUSED)),
+            new Row(
+                    Set.of(Code.TWO_LEADERS),
+                    Reach.ALL,
+                    Set.of(Code.NODE_DOWN, Code.NETWORK_BROKEN, Code.SWARM_NO_LEADER, Code.REPAIR_REFUSED)),
+            new Row(Set.of(Code.NODE_DOWN), Reach.ALL, Set.of(Code.WAITS_FOR_HOST, Code.NODE_PAUSED, Code.DATA_PINNED)),
+            new Row(Set.of(Code.WAITS_FOR_HOST), Reach.SAME_SUBJECT, Set.of(Code.SERVICES_NOT_WHOLE)),
+            // The lost hosts come first in time. But one entry for each would hide what matters.
+            new Row(
+                    Set.of(Code.SWARM_NO_LEADER),
+                    Reach.WHOLE_SWARM,
+                    Set.of(Code.HOST_SILENT, Code.DOCKER_DOWN, Code.NODE_DOWN, Code.HEALING_BLOCKED, Code.TASK_FROZEN)),
+            new Row(Set.of(Code.TWO_LEADERS, Code.NODE_DOWN), Reach.ALL, LACK_OF_NODES),
+            new Row(Set.of(Code.SWARM_NO_LEADER), Reach.WHOLE_SWARM, LACK_OF_NODES),
+            new Row(NODE_FAULTS, Reach.ALL, Set.of(Code.NO_MANAGER_MAY_FAIL, Code.SERVICES_UNKNOWN)),
+            new Row(Set.of(Code.NETWORK_BROKEN), Reach.ALL, Set.of(Code.SERVICE_UNREACHED)),
+            new Row(Set.of(Code.SERVICES_NOT_WHOLE), Reach.SAME_SUBJECT, Set.of(Code.SERVICE_UNREACHED)),
+            new Row(
+                    Set.of(Code.DOCKER_DOWN, Code.SWARM_NODE_SICK, Code.SWARM_NO_LEADER),
+                    Reach.SAME_HOST,
+                    Set.of(Code.INSTANCE_FAULT)),
+            new Row(
+                    Set.of(Code.DOCKER_DOWN),
+                    Reach.ALL,
+                    Set.of(Code.DOCKER_SOCKET_MISSING, Code.DOCKER_SOCKET_REFUSED)),
+            new Row(
+                    Set.of(Code.TWO_MASTERS),
+                    Reach.ALL,
+                    Set.of(Code.ADDRESS_CONFLICT, Code.ADVERTS_REFUSED, Code.ADVERTS_REWRITTEN)),
+            new Row(Set.of(Code.HOST_SILENT, Code.INSTANCE_FAULT), Reach.ALL, Set.of(Code.NOBODY_TAKES_OVER)));
+
+    private Causes() {}
+
+    /** {@return the faults, the worst first, each with its effects} If several hosts find the same, the first one speaks. */
+    public static List<Finding> fold(List<Finding> found) {
+        Map<String, String> speakers = new HashMap<>();
+        List<Finding> all = found.stream()
+                .flatMap(Finding::withItsEffects)
+                .filter(each ->
+                        speakers.computeIfAbsent(each.key(), _ -> each.host()).equals(each.host()))
+                .distinct()
+                .toList();
+        Map<Finding, Finding> causes = new HashMap<>();
+        for (Finding effect : all) {
+            possibleCauses(effect, all)
+                    .filter(cause -> !root(cause, causes).equals(effect))
+                    .findFirst()
+                    .ifPresent(cause -> causes.put(effect, cause));
+        }
+        Map<Finding, List<Finding>> effects =
+                all.stream().filter(causes::containsKey).collect(Collectors.groupingBy(each -> root(each, causes)));
+        return all.stream()
+                .filter(each -> !causes.containsKey(each))
+                .map(each -> each.explaining(effects.getOrDefault(each, List.of())))
+                .sorted(Comparator.comparing(Finding::severity))
+                .toList();
+    }
+
+    /** Without a cause, a finding joins an earlier one of its code and subject: the same hook that fails on all hosts is one fault. */
+    private static Stream<Finding> possibleCauses(Finding effect, List<Finding> all) {
+        return Stream.concat(
+                TABLE.stream().flatMap(row -> all.stream().filter(cause -> row.links(cause, effect))),
+                all.stream()
+                        .takeWhile(other -> !other.equals(effect))
+                        .filter(other -> other.code() == effect.code()
+                                && other.code().scope() != Code.Scope.DOCTOR
+                                && other.subject().equals(effect.subject())));
+    }
+
+    private static Finding root(Finding finding, Map<Finding, Finding> causes) {
+        Finding cause = causes.get(finding);
+        return cause == null ? finding : root(cause, causes);
+    }
+}
