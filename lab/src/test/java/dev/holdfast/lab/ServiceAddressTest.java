@@ -11,6 +11,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Addresses follow services, with what init and join write, and with the examples as they are shipped. */
 @EndToEnd
@@ -55,6 +57,56 @@ class ServiceAddressTest {
         Await.until("the address to go", SOON, () -> lab.holders(ADDRESS).isEmpty());
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {ADDRESS, VIP})
+    @Tag("soak")
+    void aContainerThatIsPausedSickOrBeingStoppedLosesTheAddress(String address, Lab lab) {
+        Dockerd a = Dockerd.launch(lab.host("a"), lab);
+        Dockerd b = Dockerd.launch(lab.host("b"), lab);
+        AgentCluster joined = new AgentCluster();
+        AgentProcess first = joined.add(
+                a,
+                "holdfast.vrrp.instances.VI_1.unicast.peers = [\"%s\"]"
+                        .formatted(a.host().address()));
+        AgentProcess away = joined.add(b, "");
+        away.terminate();
+        first.command("address", "allow", address);
+        away.restart();
+        for (Dockerd engine : List.of(a, b)) {
+            engine.awaitReady();
+            engine.docker(
+                    "run",
+                    "-d",
+                    "--name=app",
+                    "--label=holdfast.address=" + address,
+                    "--stop-signal=SIGUSR1",
+                    "--health-cmd=test ! -e /sick",
+                    "--health-interval=1s",
+                    "--health-retries=1",
+                    Dockerd.IMAGE,
+                    "/bin/busybox",
+                    "sleep",
+                    "1000");
+            Examples.awaitHealthy(engine);
+            lab.awaitSoleHolder(a.host(), address, SOON);
+        }
+        a.docker("kill", "-s", "HUP", "app");
+        Await.holdsFor(
+                "a reload moves nothing",
+                Duration.ofSeconds(4),
+                () -> lab.holders(address).equals(List.of(a.host())));
+
+        a.docker("pause", "app");
+        lab.awaitSoleHolder(b.host(), address, WATCH);
+        a.docker("unpause", "app");
+        b.docker("exec", "app", "busybox", "touch", "/sick");
+        lab.awaitSoleHolder(a.host(), address, WATCH);
+        b.docker("exec", "app", "busybox", "rm", "/sick");
+        // It ignores the signal, like a program that takes long to stop.
+        a.docker("kill", "-s", "USR1", "app");
+        lab.awaitSoleHolder(b.host(), address, WATCH);
+    }
+
     private static void awaitNameServer(Dockerd engine, Host client, Lab lab) {
         lab.awaitSoleHolder(engine.host(), ADDRESS, SOON);
         assertThat(client.exec("busybox", "nslookup", "-type=a", "nas.home.arpa.", ADDRESS))
@@ -89,6 +141,11 @@ class ServiceAddressTest {
         assertThat(site.update().failed()).isLessThanOrEqualTo(3);
         assertThat(site.client().page()).endsWith(" sees " + Lab.GATEWAY);
         assertThat(site.drain().failed()).isLessThanOrEqualTo(1);
+
+        Host deaf = site.holder().host();
+        site.client().during(() -> deaf.exec("sysctl", "-w", "net.ipv4.ip_forward=0"));
+        assertThat(lab.holders(ADDRESS)).doesNotContain(deaf);
+        deaf.exec("sysctl", "-w", "net.ipv4.ip_forward=1");
 
         site.loseQuorum();
         Dockerd crashed = site.holder();

@@ -134,9 +134,19 @@ class TrackerReaderTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"pi.hole, 127.0.0.1, 53", "pi.hole.@[::1], ::1, 53", "pi.hole@ns:5353, ns, 5353"})
+    void aDnsCheckMayNameItsServer(String text, String server, int port) throws ConfigException {
+        assertThat(((CheckConfig) tracker("checks.c.dns = \"" + text + "\"")).target())
+                .isEqualTo(new CheckConfig.Dns(InetSocketAddress.createUnresolved(server, port), "pi.hole"));
+    }
+
+    @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             checks.c { }                                                       | checks.c.http          | MISSING
             checks.c { http = "http://h/", tcp = "h:1" }                       | checks.c.tcp           | CONFLICT
+            checks.c { dns = a, tcp = "h:1" }                                  | checks.c.dns           | CONFLICT
+            checks.c { dns = "a..b" }                                          | checks.c.dns           | MALFORMED
+            checks.c { dns = "127.0.0.1:53" }                                  | checks.c.dns           | MALFORMED
             checks.c { http = "ftp://h/" }                                     | checks.c.http          | MALFORMED
             checks.c { http = "http://root:s3cret@h/" }                        | checks.c.http          | MALFORMED
             checks.c { http = "http://h:70000/" }                              | checks.c.http          | MALFORMED

@@ -36,18 +36,16 @@ final class DockerClaimants {
     static ApiReply<List<Claimant>> read(DockerApi api, Predicate<String> frozen) {
         return api.list(
                         "/containers/json" + DockerApi.filter("label", Claimant.LABEL),
-                        Container.class,
-                        container -> container)
-                .map(containers -> {
-                    Map<String, String> signals = containers.isEmpty() ? Map.of() : signals(api);
-                    return containers.stream()
-                            .map(container -> {
-                                String id = text(container.getId());
-                                return claimant(
-                                        container,
-                                        frozen.test(id),
-                                        signals.containsKey(id) && stops(api, id, signals.get(id)));
-                            })
+                        EngineJson.LabelledContainer.class,
+                        container -> Map.entry(
+                                text(container.getId()), claimant(container, frozen.test(text(container.getId())))))
+                .map(byId -> {
+                    Map<String, String> signals = byId.isEmpty() ? Map.of() : signals(api);
+                    return byId.stream()
+                            .map(one -> signals.containsKey(one.getKey())
+                                            && stops(api, one.getKey(), signals.get(one.getKey()))
+                                    ? one.getValue().signalled()
+                                    : one.getValue())
                             .toList();
                 });
     }
@@ -77,24 +75,24 @@ final class DockerClaimants {
                         && signal.equals(OTHER_SIGNALS.getOrDefault(name, name)));
     }
 
-    private static Claimant claimant(Container container, boolean frozen, boolean stopping) {
+    private static Claimant claimant(Container container, boolean frozen) {
         Map<String, String> labels = orEmpty(container.getLabels());
         String status = text(container.getStatus());
         return new Claimant(
-                labels.getOrDefault(
+                text(labels.getOrDefault(
                         "com.docker.swarm.service.name",
                         labels.getOrDefault(
                                 "com.docker.compose.service",
                                 text(container.getImage())
                                         .replaceFirst("^.*/", "")
-                                        .replaceFirst("[:@].*", ""))),
+                                        .replaceFirst("[:@].*", "")))),
                 text(labels.get("com.docker.swarm.task.id")),
                 text(labels.get(Claimant.LABEL)),
                 // Before API 1.52, the list has the health only in this text.
                 "running".equals(container.getState())
                         && !frozen
                         && (!status.contains("health") || status.contains("(healthy)")),
-                stopping,
+                false,
                 orZero(container.getCreated()),
                 Serving.limited(Stream.ofNullable(container.getPorts())
                         .flatMap(Stream::of)

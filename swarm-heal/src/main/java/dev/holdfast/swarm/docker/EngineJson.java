@@ -75,6 +75,7 @@ final class EngineJson {
             entry(UpdateConfig.class, Set.of("Order")),
             entry(TaskSpec.class, Set.of("ContainerSpec", "Resources", "RestartPolicy", "Placement", "ForceUpdate")),
             entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts", "StopGracePeriod")),
+            entry(LabelledContainer.class, Set.of("Id", "State", "Status", "Labels", "Image", "Created", "Ports")),
             entry(SwarmSpec.class, Set.of("Dispatcher")),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
             entry(Container.class, Set.of("Id", "State", "Labels", "NetworkSettings", "Mounts")),
@@ -114,6 +115,11 @@ final class EngineJson {
     enum MountTypes {
         @JsonAlias("cluster")
         NPIPE
+    }
+
+    /** A container that wants an address. The ports of the others are not read, because a range makes thousands. */
+    static final class LabelledContainer extends Container {
+        private static final long serialVersionUID = 1L;
     }
 
     /** A task with the field that the model lacks. */

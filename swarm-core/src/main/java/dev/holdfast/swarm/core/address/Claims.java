@@ -37,6 +37,7 @@ final class Claims {
     /** Events tell of every change. This is the safety net. */
     private static final Duration SELDOM = Duration.ofSeconds(40);
 
+    private static final Duration ANSWER_TIME = Duration.ofMillis(1500);
     private static final Duration AGAIN = Duration.ofSeconds(5);
     /** A task on an overlay network gets its signal two seconds after the leader has decided. No event tells of that decision. */
     private static final Duration CLOSELY = Duration.ofMillis(400);
@@ -56,13 +57,24 @@ final class Claims {
         this.others = others;
         Optional<List<Claimant>> listed = world.value(new Question.Claimants());
         this.containers = listed.orElse(world.following().containers());
-        this.engineAnswers = listed.isPresent();
+        this.engineAnswers = listed.isPresent() && !isRestarting(world);
         endingTasks(world).forEach(task -> ending.add(task.id()));
         for (Timed<Observation.Requested> told : world.role().requests()) {
             if (told.value().request() instanceof PeerRequest.TasksEnd(List<String> tasks)) {
                 ending.addAll(tasks);
             }
         }
+    }
+
+    /** Behind docker.socket, a request to an engine that restarts does not fail. It waits, and only the end of the events tells. */
+    private static boolean isRestarting(World world) {
+        Moment ended = world.answers().changes().get(Question.Change.ENGINE);
+        return ended != null
+                && !ended.isWithin(ANSWER_TIME, world.now())
+                && world.answers()
+                        .to(new Question.Claimants())
+                        .filter(last -> last.asked().isBefore(ended))
+                        .isPresent();
     }
 
     static List<Need> needs(World world) {

@@ -26,6 +26,11 @@ public record Claimant(
     /** Names the addresses that a container wants. */
     public static final String LABEL = "holdfast.address";
 
+    /** {@return this container after its stop signal} */
+    public Claimant signalled() {
+        return new Claimant(service, taskId, label, works, true, created, ports);
+    }
+
     /** {@return the addresses in a label, as {@link InetAddress#getHostAddress} writes them; other words stay as they are} */
     public static List<String> addressesIn(String label) {
         return Stream.of(label.split(",", -1))

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.peer.Serving.Claim;
 import dev.holdfast.swarm.core.peer.Serving.Kind;
 import dev.holdfast.swarm.core.peer.Serving.Router;
 import dev.holdfast.swarm.core.world.Following;
+import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
@@ -56,7 +57,7 @@ public final class AddressFindings {
                             List.of(
                                     "Give each service its own address in holdfast.address, after: sudo holdfast address allow ADDRESS")));
         }
-        if (one.ready().isEmpty()) {
+        if (one.ready().isEmpty() && !world.timers().started().isWithin(Hosts.PRESENT, world.now())) {
             found.add(new Finding(
                     Code.ADDRESS_NOT_SERVED,
                     address,

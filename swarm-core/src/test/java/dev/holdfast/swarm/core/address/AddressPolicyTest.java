@@ -262,6 +262,18 @@ class AddressPolicyTest {
     }
 
     @Test
+    void anEngineThatKeepsARequestWaitingWhileItRestartsGivesWay() {
+        allRun(Kind.SERVICE);
+        a.scene.tick(Duration.ofMillis(1));
+        a.scene
+                .tell(new Observation.Changed(
+                        Question.Change.ENGINE, a.scene.world().now()))
+                .tick(Duration.ofSeconds(2));
+        assertThat(AddressPolicy.follow(a.scene.world()).standings().get(VIP).handOver())
+                .isNotNull();
+    }
+
+    @Test
     void aWorkerHandsOverBeforeItsTaskGetsTheSignal() {
         allRun(Kind.SERVICE);
         movesTo(b);
