@@ -27,6 +27,7 @@ public final class Dockerd implements AutoCloseable {
     private static final Duration READY_LIMIT = Duration.ofSeconds(60);
     private static final Pattern FORCE = Pattern.compile("ForceNewCluster\\\\*\":true");
     private static final Pattern EPHEMERAL_PORT = Pattern.compile("ListenAddr\\\\*\":\\\\*\"[^\"]*:\\d{5}");
+    private static final Pattern REQUEST = Pattern.compile("msg=\"(Calling [A-Z]+ /|handling [A-Z]+ request)");
     private static final Pattern CHANGING_CALL = Pattern.compile(
             "(?:Calling (?<method>POST|PUT|DELETE|PATCH) (?<path>[^\\s\"]+)"
                     // Since engine 28.
@@ -368,6 +369,14 @@ public final class Dockerd implements AutoCloseable {
         Stream<Instant> restarts =
                 host.read("engine/restarts").lines().map(line -> Instant.ofEpochSecond(Long.parseLong(line)));
         return Stream.concat(calls, restarts).sorted().toList();
+    }
+
+    /** How many requests its API has received. */
+    public long requests() {
+        return runs.stream()
+                .flatMap(run -> run.lines().stream())
+                .filter(line -> REQUEST.matcher(line.text()).find())
+                .count();
     }
 
     @Override

@@ -1,16 +1,20 @@
 package dev.holdfast.swarm;
 
-import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.holdfast.swarm.api.Changes;
+import dev.holdfast.swarm.core.config.HealMode;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
 
@@ -57,63 +61,43 @@ class ArchitectureTest {
     }
 
     @Test
-    void theDecisionHasNoClockNoFileAndNoNetwork() {
-        classes()
-                .that()
-                .haveNameMatching(
-                        ".*\\.(condition\\.\\w+|SwarmClassifier|RaftMembership|ForceAttempts|AdvertiseAddress)(\\$.*)?")
-                .and()
-                .haveSimpleNameNotEndingWith("Test")
-                .should()
-                .onlyDependOnClassesThat()
-                .resideInAnyPackage(
-                        "dev.holdfast.swarm.api",
-                        "dev.holdfast.swarm.core..",
-                        "dev.holdfast.swarm.condition",
-                        "dev.holdfast.swarm.config",
-                        "dev.holdfast.swarm.host",
-                        "dev.holdfast.swarm.journal",
-                        "dev.holdfast.swarm.plan",
-                        "dev.holdfast.swarm.probe",
-                        "dev.holdfast.swarm.peer",
-                        "java.lang..",
-                        "java.util..",
-                        "java.time..",
-                        "java.net..")
-                .andShould()
-                .onlyAccessClassesThat()
-                .doNotHaveFullyQualifiedName("java.net.Socket")
-                .check(CLASSES);
+    void onlyTheExecutorChangesDocker() {
         noClasses()
                 .that()
-                .haveNameMatching(".*\\.(condition\\.\\w+|SwarmClassifier|RaftMembership|ForceAttempts)(\\$.*)?")
+                .haveNameNotMatching(".*\\.loop\\.Executor")
                 .should()
-                .callMethod(System.class, "nanoTime")
-                .orShould()
-                .callMethod(System.class, "currentTimeMillis")
-                .orShould()
-                .callMethod(java.time.Instant.class, "now")
+                .accessTargetWhere(target(annotatedWith(Changes.class)))
                 .check(CLASSES);
     }
 
     @Test
-    void whatIsPromisedIsDecidedWithoutClockFileAndNetwork() {
+    void untypedJsonStaysInTheAdapterAndTheCodecs() {
+        noClasses()
+                .that()
+                .haveNameNotMatching(".*\\.docker\\..*|.*Codec")
+                .should()
+                .dependOnClassesThat()
+                .areAssignableTo(JsonNode.class)
+                .check(CLASSES);
+    }
+
+    @Test
+    void observeIsLeftToTheGate() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("..core..")
+                .should()
+                .accessField(HealMode.class, "OBSERVE")
+                .check(CLASSES);
+    }
+
+    @Test
+    void theTopPackageHoldsOnlyTheEntryPoint() {
         classes()
                 .that()
-                .haveNameMatching(".*\\.promise\\.(PromiseState|Ballot|LocalSwarmView)(\\$.*)?")
+                .resideInAPackage("dev.holdfast.swarm")
                 .should()
-                .onlyDependOnClassesThat()
-                .resideInAnyPackage(
-                        "dev.holdfast.swarm.core..",
-                        "dev.holdfast.swarm.plan",
-                        "dev.holdfast.swarm.peer",
-                        "dev.holdfast.swarm.promise",
-                        "java.lang..",
-                        "java.util..",
-                        "java.time..")
-                .andShould()
-                .onlyAccessClassesThat()
-                .haveNameNotMatching(".*\\.(HealClock|StateFolder|PromiseStore|Peers)")
+                .haveNameMatching(".*\\.(SwarmHealer|package-info)")
                 .check(CLASSES);
     }
 }

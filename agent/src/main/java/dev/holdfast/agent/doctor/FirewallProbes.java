@@ -202,7 +202,7 @@ public final class FirewallProbes {
 
         Report run(ClusterReport all) {
             List<InstanceSpec> specs = plan.config().vrrp().specs();
-            if (peers.isOff()) {
+            if (peers.hosts().off()) {
                 return new Report(
                         List.of(),
                         List.of("packets between the hosts: this agent has no secret; see: holdfast status"));

@@ -326,12 +326,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 && current.config().agents().isEmpty();
     }
 
-    @Override
-    public int configured() {
+    int configured() {
         return countsMembers() ? membership.list().members().size() : configuredPeers.configured();
     }
 
-    @Override
+    /** {@return whether the configuration has no channel} */
     public boolean isOff() {
         Settings current = settings;
         return current != null && !current.config().isOn();
@@ -356,11 +355,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             membership.list().members().forEach(member -> counted.add(member.name()));
         }
         return new Hosts(isOff(), configured(), reports.all(), counted, byAddress);
-    }
-
-    @Override
-    public boolean counts(String agent) {
-        return hosts().counts(agent);
     }
 
     @Override
@@ -499,7 +493,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                         : currentFault,
                 // Before the first round, use the number of configured agents.
                 known.equals(ConfiguredPeers.EMPTY) ? current.config().agents().size() : known.configured(),
-                PeerStatusRows.of(open == null ? List.of() : open.peers(), known, heard(), System.nanoTime()),
+                PeerStatusRows.of(open == null ? List.of() : open.peers(), known, reports.all(), System.nanoTime()),
                 requests.all(),
                 counters.all().entrySet().stream()
                         .collect(Collectors.toMap(each -> each.getKey().label(), Map.Entry::getValue)),

@@ -3,8 +3,8 @@ package dev.holdfast.agent.peers;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.api.Peers.Heard;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.world.Hosts;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.List;
@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
 final class PeerStatusRows {
     private PeerStatusRows() {}
 
-    static List<PeersStatus.Peer> of(List<PeerState> states, ConfiguredPeers known, List<Heard> heard, long nowNanos) {
+    static List<PeersStatus.Peer> of(
+            List<PeerState> states, ConfiguredPeers known, List<Hosts.Host> heard, long nowNanos) {
         Set<InetSocketAddress> counting = known.counting();
-        Map<String, Heard> reports =
+        Map<String, Hosts.Host> reports =
                 heard.stream().collect(Collectors.toMap(one -> one.report().agent(), Function.identity()));
         Map<String, PeersStatus.Peer> rows = new TreeMap<>();
         states.stream()
@@ -56,17 +57,21 @@ final class PeerStatusRows {
             String address,
             boolean counts,
             @Nullable PeerState state,
-            Optional<Heard> heard,
+            Optional<Hosts.Host> heard,
             long nowNanos) {
         return new PeersStatus.Peer(
                 name,
                 address,
                 counts,
                 state != null && state.connected(),
-                heard.map(one -> TimeUnit.NANOSECONDS.toSeconds(nowNanos - one.atNanos()))
+                heard.map(one -> TimeUnit.NANOSECONDS.toSeconds(
+                                nowNanos - one.heard().nanos()))
                         .orElse(null),
-                heard.map(Heard::report).map(AgentReport::master).orElse(false),
-                heard.map(Heard::report).map(AgentReport::state).map(Enum::name).orElse(""),
+                heard.map(Hosts.Host::report).map(AgentReport::master).orElse(false),
+                heard.map(Hosts.Host::report)
+                        .map(AgentReport::state)
+                        .map(Enum::name)
+                        .orElse(""),
                 state == null ? "its address is unknown" : reason(state),
                 state != null && state.refusal() == PeerRefusal.KEY_CHANGED);
     }

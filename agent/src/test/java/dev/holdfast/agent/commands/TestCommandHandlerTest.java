@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.docker.EngineClient;
 import java.net.URI;
 import java.time.Duration;
@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -120,18 +121,8 @@ class TestCommandHandlerTest {
     private static Peers channelTo(String name) {
         return new Peers() {
             @Override
-            public int configured() {
-                return 2;
-            }
-
-            @Override
-            public List<Heard> heard() {
-                return List.of();
-            }
-
-            @Override
-            public String agentAt(Endpoint manager) {
-                return "";
+            public Hosts hosts() {
+                return new Hosts(false, 2, List.of(), Set.of(), Map.of());
             }
 
             @Override

@@ -21,6 +21,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -151,7 +152,7 @@ class PeerMessengerTest {
 
     private static void awaitHeard(PeerMessenger link, String... names) {
         await().atMost(SOON)
-                .untilAsserted(() -> assertThat(link.heard().stream()
+                .untilAsserted(() -> assertThat(link.hosts().all().stream()
                                 .map(heard -> heard.report().agent()))
                         .containsExactly(names));
     }
@@ -163,25 +164,26 @@ class PeerMessengerTest {
         awaitHeard(links.get(2), "a", "b");
         for (PeerMessenger link : links) {
             assertThat(link.configured()).isEqualTo(3);
-            assertThat(NAMES.stream().filter(link::counts)).hasSize(2);
-            assertThat(link.counts("stranger")).isFalse();
-            assertThat(NAMES).contains(link.agentAt(new Endpoint(HERE.getHostAddress(), 2377)));
-            assertThat(link.agentAt(MANAGER)).isEmpty();
+            assertThat(NAMES.stream().filter(link.hosts()::counts)).hasSize(2);
+            assertThat(link.hosts().counts("stranger")).isFalse();
+            assertThat(NAMES).contains(link.hosts().agentAt(new Endpoint(HERE.getHostAddress(), 2377)));
+            assertThat(link.hosts().agentAt(MANAGER)).isEmpty();
         }
-        assertThat(links.get(1).heard().getFirst().report()).isEqualTo(report("a"));
-        long first = links.get(1).heard().getFirst().atNanos();
-        await().atMost(SOON).until(() -> links.get(1).heard().getFirst().atNanos() - first > 0);
+        assertThat(links.get(1).hosts().all().getFirst().report()).isEqualTo(report("a"));
+        long first = links.get(1).hosts().all().getFirst().heard().nanos();
+        await().atMost(SOON)
+                .until(() -> links.get(1).hosts().all().getFirst().heard().nanos() - first > 0);
     }
 
     @Test
     void whoEndsOnPurposeSaysSoAndIsBackWithItsNextReport() {
         awaitHeard(links.get(0), "b", "c");
-        assertThat(links.get(0).left()).isEmpty();
+        assertThat(left()).isEmpty();
         links.get(1).close();
-        await().atMost(SOON).until(() -> links.get(0).left().keySet().equals(Set.of("b")));
+        await().atMost(SOON).until(() -> left().equals(List.of("b")));
         links.set(1, link("b"));
         apply(1, SECRET);
-        await().atMost(SOON).until(() -> links.get(0).left().isEmpty());
+        await().atMost(SOON).until(() -> left().isEmpty());
     }
 
     @Test
@@ -313,5 +315,12 @@ class PeerMessengerTest {
         await().atMost(SOON).until(() -> links.get(1).configured() == 6);
         assertThat(a.ask("b", promise, SOON).objection()).startsWith("peers-differ");
         assertThat(a.status().confirmed()).isFalse();
+    }
+
+    private List<String> left() {
+        return links.get(0).hosts().all().stream()
+                .filter(host -> host.left() != null)
+                .map(Hosts.Host::name)
+                .toList();
     }
 }

@@ -40,6 +40,7 @@ enum Suite {
                         new Memory());
             case HEAL ->
                 List.of(
+                        new Idle(),
                         new ManagersLost(3, 1),
                         new ManagersLost(2, 1),
                         new ManagersLost(3, 2),

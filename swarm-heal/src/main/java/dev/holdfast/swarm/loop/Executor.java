@@ -85,9 +85,9 @@ final class Executor {
                 "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());
         ApiReply<String> reply;
         try {
-            reply = call(act.call(), world.get());
+            reply = verified(act.call(), tryCall(act.call()));
         } catch (RuntimeException e) {
-            reply = new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, e.toString());
+            reply = failure(e);
         }
         // The engine goes on with a call that nobody waits for.
         Result failed = Thread.currentThread().isInterrupted() ? Result.UNKNOWN : Result.FAILURE;
@@ -136,13 +136,33 @@ final class Executor {
         }
     }
 
+    private ApiReply<String> tryCall(Call call) {
+        try {
+            return call(call, world.get());
+        } catch (RuntimeException e) {
+            return failure(e);
+        }
+    }
+
+    private static ApiReply<String> failure(RuntimeException e) {
+        return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, e.toString());
+    }
+
+    private ApiReply<String> verified(Call call, ApiReply<String> answer) {
+        return switch (call) {
+            case Call.Force _ -> verifyLeads(answer);
+            case Call.ReviveNetwork _, Call.StartNode _ -> verifyStarted(answer);
+            default -> answer;
+        };
+    }
+
     private ApiReply<String> call(Call call, World now) {
         return switch (call) {
-            case Call.Force force -> verifyLeads(ports.swarm().forceNewCluster(force.request()));
+            case Call.Force force -> ports.swarm().forceNewCluster(force.request());
 
             // After a force.
-            case Call.ReviveNetwork revival -> verifyStarted(ports.swarm().reviveNetwork(revival.request()));
-            case Call.StartNode start -> verifyStarted(ports.swarm().forceNewCluster(start.request()));
+            case Call.ReviveNetwork revival -> ports.swarm().reviveNetwork(revival.request());
+            case Call.StartNode start -> ports.swarm().forceNewCluster(start.request());
             case Call.StartContainer container -> ports.services().start(container.subject());
             case Call.StartService service -> ports.services().refresh(service.subject());
             case Call.RestartEngine _ ->

@@ -25,6 +25,7 @@ import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.peer.NoPeers;
@@ -95,7 +96,18 @@ public final class Rig implements HealListener, Threads {
     /** Starts a new agent on the same folder. */
     public Rig restart() {
         work.clear();
-        Ports ports = new Ports(
+
+        loop = new Reconciler(
+                Settings.of(config(HealMode.GUARDED), ManagersConfig.defaults()),
+                ports(clock, this),
+                Gate.ALL,
+                this,
+                () -> woken = true);
+        return this;
+    }
+
+    Ports ports(HealClock clock, Threads threads) {
+        return new Ports(
                 fake(SwarmGateway.class),
                 fake(ServiceGateway.class),
                 fake(SwarmAdministration.class),
@@ -111,14 +123,7 @@ public final class Rig implements HealListener, Threads {
                 folder,
                 clock,
                 random,
-                this);
-        loop = new Reconciler(
-                Settings.of(config(HealMode.GUARDED), ManagersConfig.defaults()),
-                ports,
-                Gate.ALL,
-                this,
-                () -> woken = true);
-        return this;
+                threads);
     }
 
     private <T> T fake(Class<T> port) {

@@ -1,0 +1,163 @@
+package dev.holdfast.swarm.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import dev.holdfast.swarm.FakeClock;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.Storage;
+import dev.holdfast.swarm.host.StateFolder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class JournalTest {
+
+    private static final Plan.Act ACT = new Plan.Act(new Call.Demote("Zürich"), Reason.MANAGER_DEAD, "");
+
+    @TempDir
+    Path directory;
+
+    private final FakeClock clock = new FakeClock();
+
+    private Journal journal() {
+        Journal journal = new Journal(StateFolder.in(directory), clock, _ -> {});
+        journal.check();
+        return journal;
+    }
+
+    /** {@return the calls, as the next agent finds them} */
+    private List<History.Entry> calls() {
+        List<History.Entry> read = new ArrayList<>();
+        new Journal(StateFolder.in(directory), clock, read::add).check();
+        return new History(read).of(Action.DEMOTE);
+    }
+
+    @Test
+    void whatWasWrittenIsReadBack() throws IOException {
+        Journal journal = journal();
+        History.Entry begun = journal.begin(1, ACT);
+        clock.advance(Duration.ofSeconds(10));
+        History.Entry failed = journal.end(begun, Result.FAILURE, "no");
+        History.Entry crashed =
+                journal.begin(-2, ACT).end(Result.UNKNOWN, "the agent stopped meanwhile", clock.moment());
+        journal.end(journal.begin(3, ACT), Result.CANCELLED, "");
+        clock.advance(Duration.ofSeconds(5));
+        assertThat(calls()).containsExactly(failed, crashed);
+    }
+
+    @Test
+    void aLineTornAtAnyByteIsSkippedAndTheNextIsWhole() throws IOException {
+        Path file = directory.resolve(Journal.FILE);
+        journal().begin(1, ACT);
+        long first = Files.size(file);
+        journal().begin(2, ACT);
+        byte[] both = Files.readAllBytes(file);
+        for (int length = 0; length <= both.length; length++) {
+            Files.write(file, Arrays.copyOf(both, length));
+            // A line that lacks only its end is complete.
+            int whole = (length >= first - 1 ? 1 : 0) + (length >= both.length - 1 ? 1 : 0);
+            assertThat(calls()).as("cut at byte %d", length).hasSize(whole);
+            journal().begin(3, ACT);
+            assertThat(calls()).as("appended at byte %d", length).hasSize(whole + 1);
+        }
+    }
+
+    @Test
+    void threadsThatWriteAtOnceLoseNoLine() throws IOException {
+        Journal journal = journal();
+        IntStream.range(0, 150).parallel().forEach(i -> {
+            journal.note("policy", "line " + i);
+            journal.writeNotes();
+        });
+        assertThat(journal().tail(1000)).hasSize(150);
+    }
+
+    @Test
+    void foreignLinesSayNothing() throws IOException {
+        Files.writeString(directory.resolve(Journal.FILE), """
+                not json
+                []
+                42
+                {"event":"before"}
+                {"action":"demote","reason":"manager-dead","id":"1","at":"yesterday","call":{"subject":"m"}}
+                {"action":"demote","reason":"manager-dead","id":"2","at":"2026-03-01T00:00:00Z","call":{}}
+                {"action":"demote","reason":"manager-dead","id":"3","at":"-999999999-01-01T00:00:00Z","call":{"subject":"m"}}
+                \0\0\0
+                """);
+        assertThat(calls()).extracting(History.Entry::id).containsExactly(3L);
+    }
+
+    @Test
+    void aWallClockSetBackWaitsLongerAndNotShorter() throws IOException {
+        journal().begin(1, ACT);
+        clock.setWall(clock.now().minus(Duration.ofDays(1)));
+        assertThat(calls().getFirst().ended().nanos()).isEqualTo(clock.nanos());
+    }
+
+    @Test
+    void notesNeverPushACallOut() throws IOException {
+        Journal journal = journal();
+        journal.begin(1, ACT);
+        for (int i = 0; i < 40; i++) {
+            journal.decision(
+                    Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(100_000)), SwarmState.NO_LEADER);
+            journal.writeNotes();
+        }
+        assertThat(Files.size(directory.resolve(Journal.FILE))).isLessThan(1 << 20);
+        assertThat(calls()).hasSize(1);
+    }
+
+    @Test
+    @Tag("e2e")
+    void aFullDiskIsToldAndStillTakesTheCallsOfAHeal() throws Exception {
+        run("mount", "-t", "tmpfs", "-o", "size=2m", "tmpfs");
+        try {
+            Journal journal = journal();
+            for (int i = 0; i < 100; i++) {
+                // Whatever has filled the disk takes each block that comes free.
+                assertThatIOException()
+                        .isThrownBy(() -> Files.write(
+                                directory.resolve("log"),
+                                new byte[2 << 20],
+                                StandardOpenOption.CREATE,
+                                StandardOpenOption.APPEND));
+                assertThat(journal.check().state()).isEqualTo(Storage.State.ON_RESERVE);
+                journal.end(journal.begin(i, ACT), Result.SUCCESS, "");
+            }
+            assertThat(calls()).hasSize(100).allMatch(call -> call.result() == Result.SUCCESS);
+            Files.delete(directory.resolve("log"));
+            assertThat(journal.check()).isEqualTo(Storage.WELL);
+
+            run("mount", "-o", "remount,ro");
+            assertThat(journal.check().state()).isEqualTo(Storage.State.UNUSABLE);
+        } finally {
+            run("umount");
+        }
+    }
+
+    private void run(String... command) throws Exception {
+        assertThat(new ProcessBuilder(Stream.concat(Stream.of(command), Stream.of(directory.toString()))
+                                .toList())
+                        .start()
+                        .waitFor())
+                .isZero();
+    }
+}
