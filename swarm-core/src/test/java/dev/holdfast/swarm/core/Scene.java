@@ -209,8 +209,10 @@ public final class Scene {
         Set<Question<?>> asked = new HashSet<>();
         while (true) {
             Round round = Round.of(world, Gate.ALL);
-            List<Question<?>> open =
-                    round.needs().keySet().stream().filter(asked::add).toList();
+            List<Question<?>> open = round.needs().keySet().stream()
+                    .<Question<?>>map(Question.Key::question)
+                    .filter(asked::add)
+                    .toList();
             if (open.isEmpty()) {
                 tell(round.planned());
                 return round;

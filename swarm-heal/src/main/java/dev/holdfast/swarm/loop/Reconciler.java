@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.world.Memory;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.core.world.Storage;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.sense.Ports;
@@ -21,6 +22,7 @@ import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +57,7 @@ public final class Reconciler {
     private final Decisions decisions;
     private final AtomicBoolean saving = new AtomicBoolean();
     private volatile Memory saved;
+    private @Nullable Memory tried;
     private volatile Map.@Nullable Entry<Rules, Plan.Act> slot;
 
     /**
@@ -100,7 +103,7 @@ public final class Reconciler {
             voting.tidy(round.world());
         }
         decisions.tell(Voting.shown(round));
-        save(round.world().memory());
+        save(round.world());
         return next.since(now);
     }
 
@@ -116,11 +119,16 @@ public final class Reconciler {
         });
     }
 
-    private void save(Memory memory) {
-        if ((journal.hasNotes() || !memory.equals(saved)) && saving.compareAndSet(false, true)) {
+    /** What could not be written is tried again when the disk is well. */
+    private void save(World now) {
+        Memory memory = now.memory();
+        boolean due = !memory.equals(saved)
+                && (!memory.equals(tried) || now.answer(new Question.Disk()).equals(Optional.of(Storage.WELL)));
+        if ((journal.hasNotes() || due) && saving.compareAndSet(false, true)) {
+            tried = memory;
             ports.threads().start(() -> {
                 try {
-                    if (!memory.equals(saved) && ports.folder().trySave(MEMORY_FILE, memory)) {
+                    if (due && ports.folder().trySave(MEMORY_FILE, memory)) {
                         saved = memory;
                     }
                     journal.writeNotes();

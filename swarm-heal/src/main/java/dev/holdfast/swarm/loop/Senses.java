@@ -29,9 +29,9 @@ final class Senses {
     private final CurrentWorld world;
 
     /** The questions that are being asked, and when each of the others was last done with. */
-    private final Set<Question<?>> open = ConcurrentHashMap.newKeySet();
+    private final Set<Question.Key> open = ConcurrentHashMap.newKeySet();
 
-    private final Map<Question<?>, Moment> done = new ConcurrentHashMap<>();
+    private final Map<Question.Key, Moment> done = new ConcurrentHashMap<>();
 
     Senses(Ports ports, Sensors sensors, CurrentWorld world) {
         this.ports = ports;
@@ -44,15 +44,15 @@ final class Senses {
         Moment next = latest;
         done.keySet().retainAll(round.needs().keySet());
         for (var need : round.needs().entrySet()) {
-            Question<?> question = need.getKey();
-            if (open.contains(question)) {
+            Question<?> question = need.getKey().question();
+            if (open.contains(question.key())) {
                 continue;
             }
             Moment due = due(question, need.getValue(), round.world());
             if (round.world().now().isBefore(due)) {
                 next = Moment.earlier(next, due);
             } else {
-                open.add(question);
+                open.add(question.key());
                 ports.threads().start(() -> askInBackground(question, round.world()));
             }
         }
@@ -61,7 +61,7 @@ final class Senses {
 
     private Moment due(Question<?> question, Duration every, World known) {
         Timed<?> answer = known.answers().to(question).orElse(null);
-        Moment last = done.get(question);
+        Moment last = done.get(question.key());
         if (last != null && (answer == null || answer.seen().isBefore(last))) {
             // Its answer is newer than this world, or its sensor has failed.
             return last.plus(every);
@@ -93,8 +93,8 @@ final class Senses {
                 LOG.error("Swarm: the sensor {} failed", question.getClass().getSimpleName(), e);
             }
         } finally {
-            done.put(question, answer == null ? ports.clock().moment() : answer.seen());
-            open.remove(question);
+            done.put(question.key(), answer == null ? ports.clock().moment() : answer.seen());
+            open.remove(question.key());
         }
         if (answer != null) {
             tell(answer);

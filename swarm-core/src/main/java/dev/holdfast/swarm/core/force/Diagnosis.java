@@ -29,7 +29,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     /** {@return the diagnosis; null if no known problem matches} */
     public static @Nullable Diagnosis of(World world) {
         SwarmSnapshot seen = world.engine().snapshot();
-        return seen == null ? null : of(seen, NodeFacts.of(world));
+        return seen == null || NodeFacts.areHarmless(world) ? null : of(seen, NodeFacts.of(world));
     }
 
     static @Nullable Diagnosis of(SwarmSnapshot snapshot, NodeFacts known) {

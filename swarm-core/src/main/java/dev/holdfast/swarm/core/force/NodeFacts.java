@@ -48,6 +48,18 @@ record NodeFacts(
     /** A node that starts allocates a new file for raft's log. */
     private static final long RAFT_FILE_BYTES = 64_000_000;
 
+    /** {@return true if there is surely nothing to diagnose} That is asked several times in each round. */
+    static boolean areHarmless(World world) {
+        Engine.Reading poll = Objects.requireNonNull(world.engine().poll()).value();
+        LocalFacts local = LocalFacts.of(world);
+        return !SwarmState.isOutOfOrder(poll.snapshot().state())
+                && !poll.liveRestore()
+                && local.moved() == null
+                && local.freeBytes() >= RAFT_FILE_BYTES
+                && world.memory().copy().missingIn(local.lastIndex()) == 0
+                && !hasLastForceFailed(world);
+    }
+
     static NodeFacts of(World world) {
         Timed<Engine.Reading> poll = Objects.requireNonNull(world.engine().poll());
         LocalFacts local = LocalFacts.of(world);

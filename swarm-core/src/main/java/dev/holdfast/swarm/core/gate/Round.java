@@ -24,7 +24,7 @@ import java.util.function.BinaryOperator;
  * @param wishes what the rules want, before the gate
  * @param needs every question to keep asking, with the shortest pause that anybody wants
  */
-public record Round(World world, Map<Rules, Plan> plans, List<Plan.Act> wishes, Map<Question<?>, Duration> needs) {
+public record Round(World world, Map<Rules, Plan> plans, List<Plan.Act> wishes, Map<Question.Key, Duration> needs) {
 
     public static Round of(World world, Gate gate) {
         Map<Rules, Plan> plans = new EnumMap<>(Rules.class);
@@ -42,8 +42,9 @@ public record Round(World world, Map<Rules, Plan> plans, List<Plan.Act> wishes, 
                 plans.put(rule, plan);
             }
         }
-        Map<Question<?>, Duration> needs = new LinkedHashMap<>();
-        all.forEach(need -> needs.merge(need.question(), need.every(), BinaryOperator.minBy(Duration::compareTo)));
+        Map<Question.Key, Duration> needs = new LinkedHashMap<>();
+        all.forEach(
+                need -> needs.merge(need.question().key(), need.every(), BinaryOperator.minBy(Duration::compareTo)));
         return new Round(world, plans, wishes, needs);
     }
 

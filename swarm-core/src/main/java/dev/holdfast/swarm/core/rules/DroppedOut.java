@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Comparator;
@@ -48,16 +49,27 @@ record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders,
             case HAS_LEADER, NO_LEADER, ELECTING -> true;
             case DOCKER_DOWN, STARTING, LOCKED, INACTIVE -> false;
         };
-        Leaders leaders = mayBeOutside ? Leaders.of(world, own) : new Leaders(List.of());
+        Leaders leaders = mayBeOutside && hearsOfAnotherLeader(world) ? Leaders.of(world, own) : new Leaders(List.of());
         return new DroppedOut(
                 world,
                 seen,
                 own,
                 leaders,
-                leaders.speakers(world.engine()
-                        .withLeader()
-                        .flatMap(SwarmSnapshot::leader)
-                        .map(Manager::id)));
+                leaders.all().isEmpty()
+                        ? List.of()
+                        : leaders.speakers(world.engine()
+                                .withLeader()
+                                .flatMap(SwarmSnapshot::leader)
+                                .map(Manager::id)));
+    }
+
+    private static boolean hearsOfAnotherLeader(World world) {
+        Engine engine = world.engine();
+        return world.hosts().all().stream()
+                .anyMatch(host -> host.report().state() == SwarmState.HAS_LEADER
+                        && !(engine.is(SwarmState.HAS_LEADER)
+                                && !engine.lastLeaderId().isEmpty()
+                                && host.report().leaderId().equals(engine.lastLeaderId())));
     }
 
     Question.Ask question(AgentReport speaker) {

@@ -12,14 +12,14 @@ import java.util.Optional;
  *
  * @param changes when the engine last reported each kind of change
  */
-public record Answers(Map<Question<?>, Timed<?>> all, Map<Question.Change, Moment> changes) {
+public record Answers(Map<Question.Key, Timed<?>> all, Map<Question.Change, Moment> changes) {
 
     static final Answers NONE = new Answers(Map.of(), Map.of());
 
     /** {@return the answer; empty until the first one arrives} */
     @SuppressWarnings("unchecked")
     public <T> Optional<Timed<T>> to(Question<T> question) {
-        return Optional.ofNullable((Timed<T>) all.get(question));
+        return Optional.ofNullable((Timed<T>) all.get(question.key()));
     }
 
     /** {@return whether an event since that moment may have changed the answer} */
@@ -42,7 +42,7 @@ public record Answers(Map<Question<?>, Timed<?>> all, Map<Question.Change, Momen
             }
             case Observation.Planned planned
             when !planned.needed().containsAll(all.keySet()) -> {
-                Map<Question<?>, Timed<?>> next = new HashMap<>(all);
+                Map<Question.Key, Timed<?>> next = new HashMap<>(all);
                 next.keySet().retainAll(planned.needed());
                 yield new Answers(Collections.unmodifiableMap(next), changes);
             }
@@ -51,13 +51,13 @@ public record Answers(Map<Question<?>, Timed<?>> all, Map<Question.Change, Momen
     }
 
     private Answers with(Observation.Answered<?> answer) {
-        Timed<?> before = all.get(answer.question());
+        Timed<?> before = all.get(answer.question().key());
         if (before != null && answer.asked().isBefore(before.asked())) {
             return this;
         }
         Moment since = before != null && before.value().equals(answer.value()) ? before.since() : answer.seen();
-        Map<Question<?>, Timed<?>> next = new HashMap<>(all);
-        next.put(answer.question(), new Timed<>(answer.value(), answer.asked(), answer.seen(), since));
+        Map<Question.Key, Timed<?>> next = new HashMap<>(all);
+        next.put(answer.question().key(), new Timed<>(answer.value(), answer.asked(), answer.seen(), since));
         return new Answers(Collections.unmodifiableMap(next), changes);
     }
 }

@@ -54,7 +54,7 @@ public sealed interface Observation {
     record Recorded(History.Entry entry) implements Observation {}
 
     /** A round has found what the rules need to know, and what they want. */
-    record Planned(Set<Question<?>> needed, List<Plan.Act> wishes) implements Observation {}
+    record Planned(Set<Question.Key> needed, List<Plan.Act> wishes) implements Observation {}
 
     /** An operator's {@code heal now} has come so far. */
     record Ordered(Order order) implements Observation {}

@@ -47,6 +47,13 @@ public sealed interface Question<T> {
         return false;
     }
 
+    /** A question in a hash table. Without the class they would collide: every record without components has the hash code 0. */
+    record Key(Class<?> kind, Question<?> question) {}
+
+    default Key key() {
+        return new Key(getClass(), this);
+    }
+
     /** The engine's part in the Swarm. */
     record Poll() implements Question<Engine.Reading> {
         @Override

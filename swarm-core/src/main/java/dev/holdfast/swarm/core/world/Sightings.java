@@ -91,7 +91,7 @@ public record Sightings(
             Map<Endpoint, Sighting> next = new HashMap<>(managers);
             next.keySet()
                     .removeIf(manager -> world.engine().is(SwarmState.HAS_LEADER)
-                            || !planned.needed().contains(new Question.Probe(manager)));
+                            || !planned.needed().contains(new Question.Probe(manager).key()));
             return new Sightings(Collections.unmodifiableMap(next), proven, cut, heardDeafRouter);
         }
         if (seen instanceof Observation.Answered<?> answer) {
