@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -100,17 +101,23 @@ public final class Orders implements AutoCloseable {
      * @throws LabException if the store does not answer in time
      */
     public Count count(Duration limit) {
+        return Await.value(store.service() + " to list its orders", limit, () -> count().orElse(null));
+    }
+
+    /** One try of the same; empty if the store does not answer. */
+    Optional<Count> count() {
         List<Long> acknowledged = receipts.stream().map(Receipt::order).toList();
-        Set<Long> kept = clients.getFirst()
-                .call(() -> Await.value(store.service() + " to list its orders", limit, () -> {
-                    try (Socket socket = new Socket()) {
-                        return store.connect(socket).orders();
-                    } catch (IOException e) {
-                        return null;
-                    }
-                }));
-        return new Count(acknowledged.size(), (int)
-                acknowledged.stream().filter(order -> !kept.contains(order)).count());
+        return clients.getFirst().call(() -> {
+            try (Socket socket = new Socket()) {
+                Set<Long> kept = store.connect(socket).orders();
+                long lost = acknowledged.stream()
+                        .filter(order -> !kept.contains(order))
+                        .count();
+                return Optional.of(new Count(acknowledged.size(), (int) lost));
+            } catch (IOException e) {
+                return Optional.empty();
+            }
+        });
     }
 
     /** A line for each acknowledged write. */

@@ -42,7 +42,7 @@ public final class ShopTrial {
      * @param outage how long the hosts stay away; if empty, until the shop is healed
      */
     public record Setup(ShopEvent event, Keeper keeper, int round, boolean constrained, Optional<Duration> outage) {
-        /** Whether PostgreSQL is lost too, and a service with a load balancer calls for an engine restart after the force. */
+        /** Whether PostgreSQL is lost too, and a service with an ingress port calls for an engine restart after the force. */
         boolean isHard() {
             return round % 4 >= 2;
         }
@@ -58,6 +58,9 @@ public final class ShopTrial {
     private final Host far;
     private final PageReader catalog;
     private final Map<Store, Orders> orders = new EnumMap<>(Store.class);
+    /** Losses that clients saw before the hosts returned. They stand if the store never answers again. */
+    private final Map<Store, Orders.Count> lostMeanwhile = new EnumMap<>(Store.class);
+
     private final List<String> failures = new ArrayList<>();
     private final Instant begun;
     private Instant mended = Instant.MAX;
@@ -79,7 +82,7 @@ public final class ShopTrial {
         survivor.docker("service", "rm", "web");
         Shop.open(cluster.engines(), layout);
         if (setup.isHard()) {
-            Swarm.createWebService(survivor, "mailer", List.of("--mode=global", "--network=" + Shop.NETWORK));
+            Swarm.createWebService(survivor, "mailer", List.of("--mode=global", "--publish=8025:80"));
         }
         if (setup.constrained()) {
             survivor.docker(update(
@@ -192,6 +195,8 @@ public final class ShopTrial {
             }
         });
         pass(setup.outage().map(time -> time.minus(elapsed())).orElse(SETTLE));
+        orders.forEach((store, written) ->
+                written.count().filter(count -> count.lost() > 0).ifPresent(count -> lostMeanwhile.put(store, count)));
         noteState();
         note("the hosts return");
     }
@@ -211,6 +216,11 @@ public final class ShopTrial {
                     () -> template(store.service(), "/Placement/Constraints"),
                     own));
         }
+        expect(() -> Await.untilEqual(
+                "the availability of the nodes",
+                SOON,
+                () -> Set.copyOf(survivor.get("/nodes").findValuesAsText("Availability")),
+                Set.of("active")));
         if (setup.event() == ShopEvent.PARTITION && setup.keeper() == Keeper.HOLDFAST) {
             awaitDroppedNamed();
         }
@@ -293,11 +303,21 @@ public final class ShopTrial {
             failures.add("%s started without its data after a force, leave or restart: %s"
                     .formatted(store.service(), moves));
         }
-        ShopResult.Fate fate = new ShopResult.Fate(written.count(SOON), mover);
+        ShopResult.Fate fate = new ShopResult.Fate(count(store, written), mover);
         if (fate.lostThroughKeeper() > 0) {
             failures.add("%s lost %d acknowledged writes".formatted(store.service(), fate.lostThroughKeeper()));
         }
         return fate;
+    }
+
+    private Orders.Count count(Store store, Orders written) {
+        try {
+            return written.count(SOON);
+        } catch (LabException e) {
+            Orders.Count earlier = Optional.ofNullable(lostMeanwhile.get(store)).orElseThrow(() -> e);
+            failures.add(String.valueOf(e.getMessage()));
+            return earlier;
+        }
     }
 
     private Stream<Blame.Step> steps(Dockerd engine, List<Instant> times) {
