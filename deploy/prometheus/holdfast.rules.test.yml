@@ -409,3 +409,21 @@ tests:
             exp_annotations:
               summary: "A node of the Swarm is down, or the services can't be checked"
               description: "holdfast test says which."
+
+  - name: an address without a ready container
+    interval: 1m
+    input_series:
+      - series: holdfast_address_ready{job="h", instance="a:9651", address="10.0.0.53"}
+        values: 0x10
+      - series: holdfast_address_ready{job="h", instance="b:9651", address="10.0.0.53"}
+        values: 1x4 0x5
+    alert_rule_test:
+      - alertname: HoldfastAddressNotServed
+        eval_time: 4m
+      - alertname: HoldfastAddressNotServed
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: h, address: 10.0.0.53}
+            exp_annotations:
+              summary: "No container is ready for 10.0.0.53"
+              description: "holdfast status says what to do."

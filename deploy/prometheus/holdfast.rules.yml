@@ -100,6 +100,15 @@ groups:
           summary: "{{ $labels.kind }} {{ $labels.name }} is down on {{ $labels.instance }}"
           description: "holdfast status there tells its last result."
 
+      - alert: HoldfastAddressNotServed
+        expr: max by (job, address) (holdfast_address_ready) == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No container is ready for {{ $labels.address }}"
+          description: "holdfast status says what to do."
+
       - alert: HoldfastConfigurationInvalid
         expr: holdfast_problem{code="configuration-refused"} > 0
         for: 2m

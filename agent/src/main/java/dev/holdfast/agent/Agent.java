@@ -524,7 +524,10 @@ public final class Agent {
                             events.socketLost(),
                             isHttpOpen(),
                             streams.refusals()),
-                    timeline.latest()));
+                    timeline.latest(),
+                    instances.get().stream()
+                            .filter(vrrp -> ServiceRouters.isOne(vrrp.spec().name()))
+                            .toList()));
         } catch (ExecutionException | TimeoutException e) {
             return Optional.empty();
         } catch (InterruptedException e) {

@@ -43,6 +43,7 @@ public final class AgentMetrics {
         bind(new HealthMeters(), Optional::of);
         bind(new ProcessMeters(), Scrape::status);
         bind(new VrrpMeters(), Scrape::status);
+        bind(new AddressMeters(), Scrape::status);
         bind(new TrackerAndHookMeters(), Scrape::status);
         bind(new HealMeters(), scrape -> scrape.status().flatMap(AgentStatus::swarm));
         bind(new PeerMeters(), scrape -> scrape.status().map(AgentStatus::peers));

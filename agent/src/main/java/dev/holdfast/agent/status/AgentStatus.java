@@ -5,6 +5,7 @@ import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.agent.track.TrackerStatus;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
@@ -35,6 +36,7 @@ import java.util.stream.Stream;
  * @param peers the channel to the other agents
  * @param process the agent's own counters
  * @param timeline recent events, newest first
+ * @param serviceRouters those of the allowed addresses
  */
 public record AgentStatus(
         String node,
@@ -48,13 +50,19 @@ public record AgentStatus(
         Optional<Healing> swarm,
         PeersStatus peers,
         ProcessCounters process,
-        List<Timeline.Entry> timeline) {
+        List<Timeline.Entry> timeline,
+        List<InstanceStatus> serviceRouters) {
     /** Copies the collections. */
     public AgentStatus {
         instances = List.copyOf(instances);
         strayRejects = Map.copyOf(strayRejects);
         trackers = List.copyOf(trackers);
         timeline = List.copyOf(timeline);
+    }
+
+    /** {@return the addresses that labels may name} */
+    public List<ServiceAddress> serviceAddresses() {
+        return swarm.map(healing -> ServiceAddress.all(healing.round().world())).orElse(List.of());
     }
 
     /**

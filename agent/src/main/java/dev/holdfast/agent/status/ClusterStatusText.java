@@ -28,7 +28,8 @@ public final class ClusterStatusText {
         Stream<List<String>> hosts = all.agents().stream()
                 .sorted(Comparator.comparing(ClusterStatusText::address, SharedAddresses.BY_ADDRESS))
                 .map(agent -> List.of(agent.name(), address(agent), state(agent, clock)));
-        return Layout.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addresses(all.agents(), clock)) + "\n"
+        return Layout.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addresses(all.agents(), clock))
+                + HostStatusText.serviceAddresses(all.agents().getFirst().status()) + "\n"
                 + Layout.table(List.of("HOST", "ADDRESS", "STATE"), hosts)
                 + howToJoin(all)
                 + Layout.after("\n", Layout.findings(all.problems()))

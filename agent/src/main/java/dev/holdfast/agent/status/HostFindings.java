@@ -57,6 +57,10 @@ public final class HostFindings {
     public static List<Finding> of(AgentStatus status) {
         HostFindings found = new HostFindings(status);
         status.instances().forEach(instance -> found.checkInstance(instance.vrrp(), instance.trackers()));
+        // Their FAULT only means that the service runs elsewhere.
+        status.serviceRouters().stream()
+                .filter(vrrp -> vrrp.state() != VrrpState.FAULT)
+                .forEach(vrrp -> found.checkInstance(vrrp, List.of()));
         found.checkConfiguration(status.configuration());
         found.checkMembers(status.peers());
         status.hooks()

@@ -11,6 +11,7 @@ import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.agent.track.TrackerStatus;
+import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.finding.Causes;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
@@ -46,6 +47,7 @@ public record HostReport(
         Config config,
         List<Instance> instances,
         List<Group> groups,
+        List<ServiceAddress> serviceAddresses,
         @Nullable Instant startsAt,
         Map<String, Map<String, Long>> strayRejects,
 
@@ -150,6 +152,7 @@ public record HostReport(
                 status.vrrp().groups().stream()
                         .map(each -> group(each, status.hooks()))
                         .toList(),
+                status.serviceAddresses(),
                 status.vrrp().startsAt().orElse(null),
                 stray,
                 status.swarm().map(SwarmReport::of).orElse(null),

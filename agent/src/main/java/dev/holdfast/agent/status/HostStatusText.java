@@ -10,6 +10,7 @@ import dev.holdfast.agent.text.Layout;
 import java.time.Clock;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** One host's report as text: a table of the instances, what is wrong with them, and the Swarm. */
 public final class HostStatusText {
@@ -28,6 +29,7 @@ public final class HostStatusText {
             Stream<List<String>> groups = status.groups().stream().map(group -> row(group, clock));
             text.append("\n" + table(List.of("GROUP", "STATE", "SINCE", "MEMBERS"), groups));
         }
+        text.append(serviceAddresses(status));
         if (status.startsAt() != null) {
             text.append("\nAll instances only listen until " + Layout.localTime(status.startsAt(), clock)
                     + " (startup-delay)\n");
@@ -39,6 +41,21 @@ public final class HostStatusText {
                         line("\n" + name + ": refused adverts that belong to no instance here: ", counts(reasons))));
         return text + "\n" + HealText.summary(status.swarm(), clock.instant()) + HealText.tasks(status.managers())
                 + peers(status.peers());
+    }
+
+    /** {@return a table after an empty line; nothing if no address is allowed} */
+    static String serviceAddresses(@Nullable HostReport status) {
+        return status == null || status.serviceAddresses().isEmpty()
+                ? ""
+                : "\n"
+                        + table(
+                                List.of("ADDRESS", "SERVICE", "HOST", "READY"),
+                                status.serviceAddresses().stream()
+                                        .map(it -> List.of(
+                                                it.address(),
+                                                orDash(it.service()),
+                                                orDash(String.join(" and ", it.holders())),
+                                                orDash(String.join(", ", it.ready())))));
     }
 
     private static List<String> row(HostReport.Instance it, Clock clock) {

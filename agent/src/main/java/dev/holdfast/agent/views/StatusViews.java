@@ -146,8 +146,10 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     private List<InetAddress> ownAddresses() {
         Set<InetAddress> virtual = config.get().swarm().vips();
         return LocalAddresses.ofThisHost().current().stream()
-                .filter(address ->
-                        !virtual.contains(address) && !address.isLinkLocalAddress() && !address.isLoopbackAddress())
+                .filter(address -> !virtual.contains(address)
+                        && !members.get().allows(address)
+                        && !address.isLinkLocalAddress()
+                        && !address.isLoopbackAddress())
                 .sorted(Comparator.comparing(InetAddress::getHostAddress))
                 .toList();
     }

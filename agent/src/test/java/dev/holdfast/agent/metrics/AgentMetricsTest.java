@@ -20,11 +20,13 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
@@ -210,12 +212,17 @@ class AgentMetricsTest {
                 List.of(some.trackers().getFirst(), file),
                 some.hooks(),
                 Optional.of(healing(Reports.answered(
-                        Reports.world(SwarmState.HAS_LEADER, null, 0),
+                        Reports.world(SwarmState.HAS_LEADER, null, 0)
+                                .after(new Observation.Routers(
+                                        "cube01",
+                                        List.of(new Serving.Router(
+                                                "10.0.0.53", Serving.Kind.SERVICE, Serving.Part.OUT)))),
                         new Question.Services(),
                         new ApiReply.Ok<>(new Workload(List.of(), List.of(), true))))),
                 some.peers(),
                 some.process(),
-                some.timeline());
+                some.timeline(),
+                List.of());
     }
 
     private static AgentStatus status() {
@@ -269,6 +276,7 @@ class AgentMetricsTest {
                         true,
                         false),
                 new AgentStatus.ProcessCounters(1, 2, 3, 4, 5, true, Map.of(HttpRefusal.SLOW_READER, 6L)),
+                List.of(),
                 List.of());
     }
 

@@ -50,6 +50,7 @@ class HostFindingsTest {
                 swarm,
                 PeersStatus.OFF,
                 new AgentStatus.ProcessCounters(0, 0, 0, 0, 0, httpOpen, Map.of()),
+                List.of(),
                 List.of());
     }
 

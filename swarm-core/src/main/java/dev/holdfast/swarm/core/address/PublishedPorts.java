@@ -61,9 +61,8 @@ final class PublishedPorts {
         return Claims.workload(world).isEmpty()
                 ? null
                 : Serving.limited(Claims.services(world)
-                        .filter(service -> service.wantsTasks()
-                                && service.claim().isEmpty()
-                                && !"false".equals(service.labels().get("holdfast.essential")))
+                        .filter(service ->
+                                service.wantsTasks() && service.claim().isEmpty() && service.isEssential())
                         .flatMap(service -> service.ports().stream()
                                 .filter(port -> port.ingress() || service.replicas() == SwarmService.GLOBAL))
                         .filter(port -> port.protocol().equals("tcp"))

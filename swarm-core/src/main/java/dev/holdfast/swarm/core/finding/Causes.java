@@ -61,6 +61,8 @@ public final class Causes {
             new Row(Set.of(Code.TWO_LEADERS, Code.NODE_DOWN), Reach.ALL, LACK_OF_NODES),
             new Row(Set.of(Code.SWARM_NO_LEADER), Reach.WHOLE_SWARM, LACK_OF_NODES),
             new Row(NODE_FAULTS, Reach.ALL, Set.of(Code.NO_MANAGER_MAY_FAIL, Code.SERVICES_UNKNOWN)),
+            new Row(Set.of(Code.SERVICES_NOT_WHOLE, Code.SERVICE_UNREACHED), Reach.ALL, Set.of(Code.PORTS_SILENT)),
+            new Row(Set.of(Code.ADDRESS_LABEL_MISPLACED), Reach.ALL, Set.of(Code.ADDRESS_NOT_SERVED)),
             new Row(Set.of(Code.NETWORK_BROKEN), Reach.ALL, Set.of(Code.SERVICE_UNREACHED)),
             new Row(Set.of(Code.SERVICES_NOT_WHOLE), Reach.SAME_SUBJECT, Set.of(Code.SERVICE_UNREACHED)),
             new Row(

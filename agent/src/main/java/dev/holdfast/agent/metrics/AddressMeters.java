@@ -1,0 +1,34 @@
+package dev.holdfast.agent.metrics;
+
+import dev.holdfast.agent.status.AgentStatus;
+import dev.holdfast.swarm.core.address.ServiceAddress;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/** The addresses that follow a service. */
+final class AddressMeters extends SnapshotMeters<AgentStatus> {
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(
+                registry,
+                "holdfast.address.held",
+                "1 if this host has the address",
+                status -> rows(status, it -> it.holders().contains(status.node()) ? 1 : 0));
+        gauge(
+                registry,
+                "holdfast.address.ready",
+                "1 if a container for the address is ready on this host",
+                status -> rows(status, it -> it.ready().contains(status.node()) ? 1 : 0));
+        gauge(
+                registry,
+                "holdfast.address.ready.hosts",
+                "Hosts with a ready container for the address",
+                status -> rows(status, it -> it.ready().size()));
+    }
+
+    private static Stream<Row> rows(AgentStatus status, ToLongFunction<ServiceAddress> value) {
+        return status.serviceAddresses().stream()
+                .map(it -> row(value.applyAsLong(it), "address", it.address(), "service", it.service()));
+    }
+}
