@@ -252,8 +252,7 @@ public final class Agent {
         // The servers load many classes, and the first advert need not wait for that.
         events.serve(runDir);
         control = ControlServer.open(
-                runDir,
-                ControlCommands.handlers(views, () -> config, engine, swarm, swarmPolls, peers, probes, this::reload));
+                runDir, ControlCommands.handlers(views, () -> config, engine, swarm, peers, probes, this::reload));
         http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages, streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);

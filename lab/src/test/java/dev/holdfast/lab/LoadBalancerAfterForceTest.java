@@ -50,7 +50,7 @@ class LoadBalancerAfterForceTest {
                     Dockerd survivor = trial.manager(1);
                     AgentProcess agent = trial.agent(survivor);
                     loseTheOtherManager(trial);
-                    agent.process().awaitLine("not reached: since a force", SwarmTrial.REUNION);
+                    agent.process().awaitLine("since a force, connections", SwarmTrial.REUNION);
                     replaceTask(survivor);
                     assertThat(reachesWorker(survivor)).isFalse();
                     trial.configure(survivor, survivor.restartSetting());
@@ -126,7 +126,7 @@ class LoadBalancerAfterForceTest {
             Dockerd survivor = trial.manager(1);
             trial.configure(survivor, "heal.restart-engine = [\"/bin/false\"]");
             loseTheOtherManager(trial);
-            trial.agent(survivor).process().awaitLine("not reached: since a force", SwarmTrial.REUNION);
+            trial.agent(survivor).process().awaitLine("since a force, connections", SwarmTrial.REUNION);
             assertThat(trial.agent(survivor).log()).contains("restart-engine failed");
             trial.assertForces(1);
             trial.assertKept(survivor);

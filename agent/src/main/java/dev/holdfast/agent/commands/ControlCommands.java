@@ -1,6 +1,5 @@
 package dev.holdfast.agent.commands;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.address.AddressPermit;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
@@ -13,7 +12,6 @@ import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.heal.SwarmSupervisor;
 import dev.holdfast.agent.peers.Membership;
 import dev.holdfast.agent.text.JsonCodec;
-import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.views.StatusViews;
 import dev.holdfast.agent.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.whatif.WhatIf;
@@ -21,8 +19,6 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.docker.DockerPlacements;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
@@ -63,7 +59,6 @@ public final class ControlCommands {
             Supplier<HoldfastConfig> config,
             VrrpEngineApi engine,
             SwarmSupervisor swarm,
-            LatestSwarmSnapshot swarmPolls,
             PeerChannelWiring peers,
             FirewallProbes probes,
             Supplier<ReloadResult> reload) {
@@ -71,22 +66,10 @@ public final class ControlCommands {
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
         commands.put("status", _ -> required(views.own()));
         commands.put("status-all", _ -> required(views.all()));
-        commands.put("test", _ -> {
-            ObjectNode result = TestCommandHandler.run(
-                    () -> views.all()
-                            .map(all -> (ObjectNode) JsonCodec.tree(all))
-                            .orElseGet(JsonNodeFactory.instance::objectNode),
-                    swarmPolls.latest(),
-                    swarm.client().orElse(null),
-                    peers.peers(),
-                    swarm.healer().orElse(null));
-            if (!result.path("whole").asBoolean()) {
-                // Otherwise the status and the metrics would show the fault only after the next routine check.
-                swarm.healer()
-                        .ifPresent(loop -> loop.tell(new Observation.Requested("", new PeerRequest.CheckServices())));
-            }
-            return result;
-        });
+        commands.put(
+                "test",
+                _ -> TestCommandHandler.run(
+                        () -> required(views.all()), swarm.healer().orElse(null)));
         commands.put("probe", _ -> probes.measure(required(views.all()), peers.peers()));
         commands.put("whatif", Handler.of(Lose.class, request -> whatIf(request.lose(), views, config.get(), swarm)));
         commands.put(

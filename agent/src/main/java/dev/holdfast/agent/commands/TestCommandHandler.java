@@ -1,253 +1,247 @@
 package dev.holdfast.agent.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.agent.commands.TestReport.Check;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.ClusterReport.Agent;
+import dev.holdfast.agent.status.SwarmReport;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.CheckResult.State;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.loop.Reconciler;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The agent's side of {@code holdfast test}: checks the services and adds the results of the other agents. */
-public final class TestCommandHandler {
+/** The agent's side of {@code holdfast test}: all managers check the services now, and every error of the status counts. */
+final class TestCommandHandler {
+
     /** Another agent may first wait 15 s for an event to settle. The command itself waits 40 s. */
     private static final Duration RECHECK_TIMEOUT = Duration.ofSeconds(25);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
-    private static final String CHECKED_AT = "/status/swarm/services/checkedAt";
+    private static final String HERE = "this host";
+
+    /** The checks themselves show these, and are newer than the status. */
+    private static final Set<Code> CHECKED =
+            Set.of(Code.NODE_DOWN, Code.NETWORK_BROKEN, Code.SERVICES_NOT_WHOLE, Code.SERVICE_UNREACHED);
 
     private TestCommandHandler() {}
 
-    /** {@link ClusterStatusCollector#gather} */
-    public interface Cluster {
-        ObjectNode status() throws InterruptedException;
+    /** Asks all hosts for their reports. */
+    interface Cluster {
+        ClusterReport status() throws InterruptedException, ControlException;
     }
 
-    /**
-     * Combines this host's checks with those of the other agents. They check again now.
-     *
-     * @param snapshot the latest snapshot of the Swarm; empty if it is not watched
-     * @return {@code whole} (no fault), {@code complete} (nothing left out), and {@code checks}, each with {@code good},
-     *     {@code checked}, {@code from} and {@code text}
-     */
-    public static ObjectNode run(
-            Cluster cluster,
-            Optional<SwarmSnapshot> snapshot,
-            @Nullable EngineClient docker,
-            Peers peers,
-            @Nullable Reconciler healer)
-            throws InterruptedException {
-        long deadline = System.nanoTime() + RECHECK_TIMEOUT.toNanos();
-        ObjectNode answer = JsonNodeFactory.instance.objectNode();
-        ArrayNode checks = answer.putArray("checks");
-        ObjectNode all = cluster.status();
-        List<JsonNode> others = others(all);
-        Map<String, JsonNode> previousCheckTimes = askToCheck(others, peers);
-        boolean known = false;
-        if (snapshot.isPresent() && healer != null) {
-            List<CheckResult> own = runChecks(healer, snapshot.get());
-            known = own != null;
-            if (own == null) {
-                add(checks, false, "this host", whyUnknown(snapshot.get()));
-            } else {
-                own.forEach(check -> add(checks, check.good(), "this host", check.text())
-                        .put("checked", check.state() == CheckResult.State.of(check.good())));
-            }
-        } else {
-            add(
-                    checks,
-                    false,
-                    "this host",
-                    healer == null
-                            ? "the Swarm is not watched (swarm.enabled is false)"
-                            : "Docker has not answered yet; try again in half a minute");
+    /** What the test needs of the {@link Reconciler}. */
+    interface Loop {
+        World world();
+
+        <T> T ask(Question<T> question);
+    }
+
+    static TestReport run(Cluster cluster, @Nullable Reconciler loop) throws InterruptedException, ControlException {
+        if (loop == null) {
+            return TestReport.of(
+                    false, List.of(Check.of(State.FAILED, HERE, "the Swarm is not watched (swarm.enabled is false)")));
         }
-        Predicate<JsonNode> pending = agent -> agent.at(CHECKED_AT).equals(previousCheckTimes.get(name(agent)));
-        while (others.stream().anyMatch(pending) && deadline - System.nanoTime() > 0) {
-            Thread.sleep(POLL_INTERVAL);
-            List<JsonNode> latest = others(cluster.status());
+        TestReport report = test(cluster, new Loop() {
+            @Override
+            public World world() {
+                return loop.world();
+            }
+
+            @Override
+            public <T> T ask(Question<T> question) {
+                return loop.ask(question);
+            }
+        });
+        if (!report.whole()) {
+            // Otherwise the status and the metrics would show the fault only after the next routine check.
+            loop.tell(new Observation.Requested("", new PeerRequest.CheckServices()));
+        }
+        return report;
+    }
+
+    static TestReport test(Cluster cluster, Loop loop) throws InterruptedException, ControlException {
+        long started = System.nanoTime();
+        Map<String, Agent> others = new LinkedHashMap<>();
+        cluster.status().others().forEach(agent -> others.put(agent.address(), agent));
+        Map<String, Optional<Instant>> asked = askToCheck(others.values(), loop);
+        List<CheckResult> own = check(loop);
+        // A task may have moved between two requests. But after a slow round a second one would outlast the command.
+        if (own != null
+                && !own.stream().allMatch(CheckResult::good)
+                && System.nanoTime() - started < RECHECK_TIMEOUT.toNanos() / 3) {
+            own = check(loop);
+        }
+        Predicate<Agent> pending = agent -> checkedAt(agent).equals(asked.get(agent.address()));
+        ClusterReport all;
+        do {
+            Thread.sleep(asked.isEmpty() ? Duration.ZERO : POLL_INTERVAL);
+            all = cluster.status();
             // One lost reply must not turn an agent that has answered into a silent one.
-            others = others.stream()
-                    .map(before -> latest.stream()
-                            .filter(now ->
-                                    now.has("status") && now.path("address").equals(before.path("address")))
-                            .findFirst()
-                            .orElse(before))
-                    .toList();
+            all.others().stream()
+                    .filter(agent -> agent.status() != null)
+                    .forEach(agent -> others.replace(agent.address(), agent));
+        } while (others.values().stream().anyMatch(pending) && System.nanoTime() - started < RECHECK_TIMEOUT.toNanos());
+
+        List<Check> checks = new ArrayList<>();
+        World world = loop.world();
+        if (own == null) {
+            checks.add(Check.of(State.FAILED, HERE, whyUnknown(world.engine().snapshot())));
+        } else {
+            own.forEach(check -> checks.add(Check.of(check.state(), HERE, check.text())));
         }
-        for (JsonNode agent : others) {
-            addAgentResult(checks, agent, previousCheckTimes.containsKey(name(agent)) && !pending.test(agent));
-            if (pending.test(agent)) {
-                add(checks, true, name(agent), "not checked again: it did not finish in time")
-                        .put("checked", false);
-            }
-        }
-        if (snapshot.isPresent() && docker != null) {
-            addUncheckedNodes(checks, snapshot.get(), others);
-        }
-        for (JsonNode agent : all.path("agents")) {
-            for (JsonNode problem : agent.at("/status/problems")) {
-                String code = problem.path("code").asText();
-                if (code.equals(Code.TASK_FROZEN.label())) {
-                    add(checks, false, name(agent), problem.path("text").asText());
-                } else if (code.equals(Code.PORT_NOT_AT_VIP.label())) {
-                    // Nobody here knows whether clients use the address for that port.
-                    add(checks, true, name(agent), problem.path("text").asText())
-                            .put("checked", false);
-                }
-            }
-        }
-        boolean allGood =
-                checks.valueStream().allMatch(check -> check.path("good").asBoolean());
-        boolean complete = known
-                && checks.valueStream().allMatch(check -> check.path("checked").asBoolean());
-        return answer.put("known", known).put("complete", complete).put("whole", allGood);
+        others.values()
+                .forEach(agent ->
+                        checks.add(resultOf(agent, asked.containsKey(agent.address()) && !pending.test(agent))));
+        world.engine().withLeader().ifPresent(seen -> checks.addAll(unchecked(seen, others.values())));
+        checks.addAll(ofFindings(all.findings()));
+        return TestReport.of(own != null, checks);
     }
 
-    /** The first agent is this one. */
-    private static List<JsonNode> others(ObjectNode all) {
-        return all.path("agents").valueStream().skip(1).toList();
-    }
-
-    private static String name(JsonNode agent) {
-        return agent.at("/status/node").asText();
-    }
-
-    /** {@return the time of the previous check of each agent that agreed to check again, by name} */
-    private static Map<String, JsonNode> askToCheck(List<JsonNode> others, Peers peers) {
-        Map<String, JsonNode> previousCheckTimes = new ConcurrentHashMap<>();
+    /** {@return by address, the time of the previous check of each agent that agreed to check again} */
+    private static Map<String, Optional<Instant>> askToCheck(Collection<Agent> others, Loop loop) {
+        Map<String, Optional<Instant>> previous = new ConcurrentHashMap<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             others.stream()
-                    .filter(agent -> !agent.at(CHECKED_AT).isMissingNode())
+                    .filter(agent -> agent.swarm()
+                            .filter(swarm -> swarm.state() == SwarmState.HAS_LEADER)
+                            .isPresent())
                     .forEach(agent -> threads.execute(() -> {
-                        if (peers.ask(name(agent), new PeerRequest.CheckServices(), REQUEST_TIMEOUT)
+                        if (loop.ask(new Question.Ask(agent.name(), new PeerRequest.CheckServices()))
                                 instanceof PeerReply.Done) {
-                            previousCheckTimes.put(name(agent), agent.at(CHECKED_AT));
+                            previous.put(agent.address(), checkedAt(agent));
                         }
                     }));
         }
-        return previousCheckTimes;
+        return previous;
     }
 
-    private static void addUncheckedNodes(ArrayNode checks, SwarmSnapshot snapshot, List<JsonNode> others) {
-        for (SwarmNode node : snapshot.nodes()) {
-            boolean listed = others.stream()
-                    .anyMatch(agent -> agent.at("/status/swarm/nodeId").asText().equals(node.id())
-                            || agent.path("address").asText().equals(node.hostAddress()));
-            Manager manager = node.manager();
-            if (node.isReady() && manager != null && manager.reachability().equals("unreachable")) {
-                add(
-                                checks,
-                                true,
-                                node.hostname(),
-                                "not checked: its tasks, because the leader can't reach this manager")
-                        .put("checked", false);
-            } else if (node.isReady() && !listed && !node.id().equals(snapshot.nodeId())) {
-                add(checks, true, node.hostname(), "not checked: names on that host, because no agent is known there")
-                        .put("checked", false);
-            }
+    private static Optional<Instant> checkedAt(Agent agent) {
+        return agent.swarm().map(SwarmReport::services).map(SwarmReport.Services::checkedAt);
+    }
+
+    /** {@return null if the engine does not list the services} */
+    private static @Nullable List<CheckResult> check(Loop loop) {
+        if (!loop.world().engine().is(SwarmState.HAS_LEADER)
+                || !(loop.ask(new Question.Services()) instanceof ApiReply.Ok<Workload>(Workload all))) {
+            return null;
         }
+        // The loop keeps only the answers that it has asked for itself.
+        World world = loop.world();
+        for (Question<?> each : List.of(
+                new Question.Containers(),
+                new Question.Listens(),
+                new Question.Networks(),
+                new Question.LivingNodes())) {
+            world = answered(world, each, loop);
+        }
+        world = world.after(new Observation.Answered<>(
+                Question.Clients.ROUTINE, loop.ask(new Question.Clients(true)), world.now(), world.now()));
+        SwarmSnapshot seen = world.engine().withLeader().orElse(null);
+        return seen == null ? null : ServiceHealth.checks(world, seen, all);
     }
 
-    private static @Nullable List<CheckResult> runChecks(Reconciler healer, SwarmSnapshot seen) {
-        World world = healer.world();
-        world = with(world, Question.Clients.ROUTINE, healer.ask(new Question.Clients(true)));
-        world = with(world, new Question.Networks(), healer.ask(new Question.Networks()));
-        world = with(world, new Question.LivingNodes(), healer.ask(new Question.LivingNodes()));
-        return healer.ask(new Question.Services()) instanceof ApiReply.Ok<Workload>(Workload all)
-                ? ServiceHealth.checks(world, seen, all)
-                : null;
+    private static <T> World answered(World world, Question<T> question, Loop loop) {
+        return world.after(new Observation.Answered<>(question, loop.ask(question), world.now(), world.now()));
     }
 
-    private static <T> World with(World world, Question<T> question, T answer) {
-        return world.after(new Observation.Answered<>(question, answer, world.now(), world.now()));
-    }
-
-    private static String whyUnknown(SwarmSnapshot snapshot) {
-        return switch (snapshot.state()) {
+    private static String whyUnknown(@Nullable SwarmSnapshot seen) {
+        if (seen == null) {
+            return "Docker has not answered yet; try again in half a minute";
+        }
+        return switch (seen.state()) {
             case HAS_LEADER -> "the engine does not list the services";
             case WORKER -> "a worker does not know the services; run this on a manager";
             case NO_LEADER -> "the Swarm has no leader";
-            default -> "the Swarm is " + snapshot.state() + ": " + snapshot.detail();
+            default -> "the Swarm is " + seen.state() + ": " + seen.detail();
         };
     }
 
-    private static void addAgentResult(ArrayNode checks, JsonNode agent, boolean fresh) {
-        JsonNode status = agent.path("status");
-        if (!status.isObject()) {
-            add(
-                            checks,
-                            false,
-                            agent.path("address").asText(),
-                            "the agent does not answer: " + agent.path("error").asText())
-                    .put("checked", false);
-            return;
+    static Check resultOf(Agent agent, boolean fresh) {
+        if (agent.status() == null) {
+            return Check.of(State.NOT_KNOWN_YET, agent.address(), "the agent does not answer: " + agent.error());
         }
-        JsonNode services = status.path("swarm").path("services");
-        if (services.isObject()) {
-            boolean hasLeader = services.has("faults");
-            add(
-                            checks,
-                            hasLeader && services.path("faults").isEmpty(),
-                            name(agent) + (fresh ? "" : ", " + age(agent)),
-                            (hasLeader ? "" : "no leader; ")
-                                    + services.path("text").asText())
-                    .put(
-                            "checked",
-                            !services.path("faults").isEmpty()
-                                    || services.path("notChecked").isEmpty());
-        } else {
-            add(
-                            checks,
-                            true,
-                            status.path("node").asText(),
-                            "not checked: names on that host, because only a manager with a leader knows the services")
-                    .put("checked", false);
+        SwarmReport.Services services = agent.swarm().map(SwarmReport::services).orElse(null);
+        if (services == null) {
+            return Check.of(
+                    State.NOT_CHECKED,
+                    agent.name(),
+                    "not checked: names on that host, because only a manager with a leader knows the services");
         }
+        List<String> faults = services.faults();
+        if (faults == null) {
+            return Check.of(State.FAILED, agent.name(), "no leader; " + services.text());
+        }
+        if (!faults.isEmpty()) {
+            return Check.of(services.failed() ? State.FAILED : State.NOT_KNOWN_YET, agent.name(), services.text());
+        }
+        return fresh
+                ? Check.of(
+                        services.notChecked().isEmpty() ? State.GOOD : State.NOT_CHECKED, agent.name(), services.text())
+                : Check.of(State.NOT_CHECKED, agent.name(), "not checked again in time; before: " + services.text());
     }
 
-    private static String age(JsonNode agent) {
-        try {
-            Instant theirNow =
-                    Instant.now().plusSeconds(agent.path("clockSkewSeconds").asLong());
-            long seconds = Duration.between(Instant.parse(agent.at(CHECKED_AT).asText()), theirNow)
-                    .toSeconds();
-            return "ports checked " + (seconds < 120 ? Math.max(0, seconds) + " s" : seconds / 60 + " min") + " ago";
-        } catch (DateTimeException | ArithmeticException e) {
-            return "at its last check";
+    static List<Check> unchecked(SwarmSnapshot seen, Collection<Agent> others) {
+        List<Check> checks = new ArrayList<>();
+        for (SwarmNode node : seen.nodes()) {
+            boolean listed = others.stream()
+                    .anyMatch(agent -> agent.address().equals(node.hostAddress())
+                            || agent.swarm()
+                                    .filter(swarm -> swarm.nodeId().equals(node.id()))
+                                    .isPresent());
+            Manager manager = node.manager();
+            if (node.isReady() && manager != null && !manager.isReached()) {
+                checks.add(Check.of(
+                        State.NOT_CHECKED,
+                        node.hostname(),
+                        "not checked: its tasks, because the leader can't reach this manager"));
+            } else if (node.isReady() && !listed && !node.id().equals(seen.nodeId())) {
+                checks.add(Check.of(
+                        State.NOT_CHECKED,
+                        node.hostname(),
+                        "not checked: names on that host, because no agent is known there"));
+            }
         }
+        return checks;
     }
 
-    private static ObjectNode add(ArrayNode checks, boolean good, String from, String text) {
-        return checks.addObject()
-                .put("good", good)
-                .put("checked", true)
-                .put("from", from)
-                .put("text", text);
+    /** A port that is not at the address is only named: nobody here knows whether clients use the address for it. */
+    static List<Check> ofFindings(Stream<Finding> findings) {
+        return findings.filter(found -> found.code() == Code.PORT_NOT_AT_VIP
+                        || (found.code().severity() == Code.Severity.ERROR && !CHECKED.contains(found.code())))
+                .map(found -> Check.of(
+                        found.code() == Code.PORT_NOT_AT_VIP ? State.NOT_CHECKED : State.FAILED,
+                        found.subject(),
+                        found.text()))
+                .distinct()
+                .toList();
     }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.loop;
 
-import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Call;
@@ -10,47 +9,40 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.Aftermath;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs how a heal has ended, and the faults of the services that last. Only the thread of the rounds calls it. */
+/** Logs how a heal has ended, and when the services are whole again. Only the thread of the rounds calls it. */
 final class ServiceLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceLog.class);
 
-    /** A start takes some seconds, and a failed check is repeated within this time. */
-    private static final Duration LASTING = Duration.ofSeconds(30);
-
-    private static final Duration EVERY = Duration.ofSeconds(15);
-
-    private final Map<String, Moment> faultsSince = new HashMap<>();
-    private final Map<String, CheckResult> logged = new HashMap<>();
     private History.@Nullable Entry judged;
-    private @Nullable Moment looked;
-    private List<String> notChecked = List.of();
-    private boolean checked;
+    private Optional<Instant> lastRound = Optional.empty();
+    private Optional<Moment> listed = Optional.empty();
     private boolean whole;
 
     void tell(Round round) {
         World world = round.world();
         Aftermath.of(world).filter(after -> !after.force().equals(judged)).ifPresent(after -> judge(after, round));
-        if (looked == null
-                || !looked.isWithin(EVERY, world.now())
-                || checked != ServiceHealth.lastRound(world).isPresent()) {
-            looked = world.now();
-            checked = ServiceHealth.lastRound(world).isPresent();
-            whole &= checked;
-            ServiceHealth.of(world).ifPresentOrElse(health -> tell(health, world), faultsSince::clear);
+        Optional<Instant> checked = ServiceHealth.lastRound(world);
+        Optional<Moment> latest = world.answers().to(new Question.Services()).map(Timed::seen);
+        whole &= checked.isPresent();
+        if (checked.isPresent() && !whole && !(checked.equals(lastRound) && latest.equals(listed))) {
+            lastRound = checked;
+            listed = latest;
+            ServiceHealth.of(world)
+                    .filter(health -> health.faults().isEmpty())
+                    .ifPresent(health -> tellWhole(health, world));
         }
     }
 
@@ -90,37 +82,14 @@ final class ServiceLog {
                                 + " That stops this host's tasks once more: run holdfast handover before it, and holdfast test after it");
     }
 
-    private void tell(ServiceHealth health, World world) {
-        Map<String, CheckResult> faults = new LinkedHashMap<>();
-        health.faults().stream()
-                .filter(fault -> fault.countsTasks() || fault.concernsReach())
-                .forEach(fault -> faults.put(fault.kind() + " " + fault.service() + " " + fault.nodeId(), fault));
-        faultsSince.keySet().retainAll(faults.keySet());
-        faults.forEach((key, fault) -> {
-            Moment since = faultsSince.computeIfAbsent(key, _ -> world.now());
-            if (!since.isWithin(LASTING, world.now()) && logged.put(key, fault) == null) {
-                LOG.warn("Swarm: {}: {}", fault.countsTasks() ? "a service lacks tasks" : "not reached", fault.text());
-            }
-        });
-        logged.forEach((key, fault) -> {
-            if (fault.countsTasks() && !faults.containsKey(key)) {
-                LOG.info("Swarm: service {} no longer lacks tasks", fault.service());
-            }
-        });
-        logged.keySet().retainAll(faults.keySet());
-        if (checked) {
-            health.notChecked().stream()
-                    .filter(text -> !notChecked.contains(text))
-                    .forEach(text -> LOG.info("Swarm: {}", text));
-            notChecked = health.notChecked();
-        }
-        whole &= logged.isEmpty();
-        if (checked && !whole && health.faults().isEmpty()) {
-            whole = true;
-            LOG.info(
-                    "Swarm: the services {}, {} s after the last change of the nodes",
-                    notChecked.isEmpty() ? "are whole as far as tasks and ports show" : "were checked only in part",
-                    world.now().since(world.timers().calm().nodes().since()).toSeconds());
-        }
+    private void tellWhole(ServiceHealth health, World world) {
+        whole = true;
+        health.notChecked().forEach(text -> LOG.info("Swarm: {}", text));
+        LOG.info(
+                "Swarm: the services {}, {} s after the last change of the nodes",
+                health.notChecked().isEmpty()
+                        ? "are whole as far as tasks and ports show"
+                        : "were checked only in part",
+                world.now().since(world.timers().calm().nodes().since()).toSeconds());
     }
 }

@@ -41,6 +41,9 @@ public final class CheckSchedule {
         needs.add(new Need(
                 new Question.Listens(),
                 world.answer(new Question.Listens()).orElse(false) ? SETTLE : BETWEEN_REQUESTS));
+        if (seen != null && isRequested(new Question.Services(), world)) {
+            needs.add(new Need(new Question.Services(), Duration.ofSeconds(1)));
+        }
         Duration calm = world.now().since(world.timers().calm().nodes().since());
         // The answers from before a change of the nodes are dropped meanwhile.
         if (seen != null && calm.compareTo(SETTLE) >= 0) {
