@@ -6,10 +6,7 @@ import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.host.StateFolder;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 
 /** An engine without services; tests override what they need. */
 public class FakeServices implements ServiceGateway {
@@ -52,12 +49,5 @@ public class FakeServices implements ServiceGateway {
     @Override
     public List<CheckResult> checkStandalone() {
         return List.of();
-    }
-
-    /** Saves what an agent on that node knows once it has seen such an engine with a leader. */
-    public static void seenBefore(StateFolder folder, String nodeId) {
-        folder.trySave(
-                "services.json",
-                new TaskMap(nodeId, List.of(), Map.of(), Map.of(), Map.of(), Set.of(), Map.of(), Set.of()));
     }
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataCheck;
@@ -43,6 +45,10 @@ final class Pin implements Rule {
         if (!world.engine().is(SwarmState.HAS_LEADER)) {
             return Plan.allWell();
         }
+        Plan first = DataCheck.pin(cannotWait(world));
+        if (first != null) {
+            return first;
+        }
         Workload workload = world.value(new Question.Services()).orElse(null);
         if (workload == null) {
             return Plan.allWell();
@@ -61,7 +67,7 @@ final class Pin implements Rule {
 
     @Override
     public List<Need> needs(World world) {
-        if (!world.engine().is(SwarmState.HAS_LEADER)) {
+        if (!world.engine().is(SwarmState.HAS_LEADER) || !cannotWait(world).isEmpty()) {
             return List.of();
         }
         boolean urgent = world.value(new Question.Services()).isEmpty()
@@ -79,14 +85,34 @@ final class Pin implements Rule {
                         || (force.result() != Result.FAILURE && force.ended().isWithin(BRING_BACK, world.now())));
     }
 
+    /** This host's own tasks are replaced within seconds. So their pins come from the journal, without a look at the services. */
+    private static List<Call.Tie> cannotWait(World world) {
+        History.Entry force = force(world).orElse(null);
+        if (force == null
+                || !force.ended().isWithin(UNREST, world.now())
+                || world.history().after(force).last(Action.PIN).isPresent()
+                || !(force.call() instanceof Call.Force call)) {
+            return List.of();
+        }
+        String host = world.engine()
+                .withLeader()
+                .flatMap(SwarmSnapshot::self)
+                .map(SwarmNode::hostname)
+                .orElse("");
+        return call.pins().stream().filter(tie -> tie.host().equals(host)).toList();
+    }
+
     private static List<Call.Tie> afterForce(History.Entry force, Workload workload, World world) {
         TaskMap map = world.memory().tasks();
         History since = world.history().after(force);
-        boolean done = since.last(Action.UNPIN).isPresent()
-                || since.of(Action.PIN).stream().anyMatch(pin -> pin.result() == Result.SUCCESS);
         Map<String, Call.Tie> owed = new HashMap<>();
-        if (!done && force.call() instanceof Call.Force call) {
+        if (since.last(Action.UNPIN).isEmpty() && force.call() instanceof Call.Force call) {
             call.pins().forEach(tie -> owed.put(tie.serviceId(), tie));
+        }
+        for (History.Entry entry : since.of(Action.PIN)) {
+            if (entry.result() == Result.SUCCESS && entry.call() instanceof Call.Pin pin) {
+                pin.ties().forEach(tie -> owed.remove(tie.serviceId()));
+            }
         }
         Set<String> ours = made(world.history());
         Map<String, TaskMap.Service> services = new HashMap<>();

@@ -80,6 +80,7 @@ final class Unpin implements Rule {
         return world.history().entries().stream()
                 .anyMatch(entry -> entry.wasMade()
                         && (entry.act().action() == Action.PIN
+                                || entry.act().action() == Action.UNPIN
                                 || DataCheck.movesTasks(entry.act().action()))
                         && entry.ended().isWithin(wanted ? KEPT_FOR_ACTION : SETTLE, world.now()));
     }

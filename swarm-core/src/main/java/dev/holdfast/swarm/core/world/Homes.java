@@ -37,8 +37,7 @@ public record Homes(List<String> current, List<String> left) {
         return new Homes(rename.apply(current), rename.apply(left));
     }
 
-    /** @param rejoined whether this node has joined again since it last looked */
-    Homes after(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf, boolean rejoined) {
+    Homes after(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
         Comparator<SwarmTask> newer = Comparator.comparing(SwarmTask::isRunning).thenComparing(SwarmTask::at);
         Map<Integer, SwarmTask> bySlot = tasks.stream()
                 .filter(task -> RAN.contains(task.state())
@@ -59,8 +58,10 @@ public record Homes(List<String> current, List<String> left) {
         }
         Set<String> behind = new LinkedHashSet<>(left);
         if (!current.containsAll(now)) {
+            // A forced copy of the cluster knows nothing of the tasks that a hidden majority has started.
+            boolean overruled = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task.nodeId())));
             // An operator who brings it back has chosen. If a heal did, nobody knows yet of what was written meanwhile.
-            if (!left.isEmpty() && now.contains(left.getFirst()) && !spec.isPinned() && !rejoined) {
+            if (!left.isEmpty() && now.contains(left.getFirst()) && !spec.isPinned() && !overruled) {
                 behind.clear();
             } else {
                 behind.addAll(current);

@@ -249,10 +249,7 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
         for (SwarmService spec : workload.services()) {
             Homes before = Objects.requireNonNullElse(removed.remove(spec.name()), Homes.NONE);
             if (spec.localData() && spec.replicas() >= 0) {
-                all.put(
-                        spec.name(),
-                        before.renamed(renamed)
-                                .after(spec, tasksOf.apply(spec), next::host, !nodeId.equals(next.nodeId)));
+                all.put(spec.name(), before.renamed(renamed).after(spec, tasksOf.apply(spec), next::host));
             }
         }
         removed.entrySet().stream().limit(MAX_REMOVED_SERVICES).forEach(old -> all.put(old.getKey(), old.getValue()));

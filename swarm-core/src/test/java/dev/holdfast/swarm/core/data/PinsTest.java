@@ -140,7 +140,11 @@ class PinsTest {
         if (byPin) {
             shop.pinnedTo("host3");
         }
-        assertThat(shop.runsOn(then).look().finding(Code.DATA_LEFT_BEHIND)).containsPattern(error);
+        assertThat(shop.runsOn(then)
+                        .task(1, "m2", "shutdown", "shutdown")
+                        .look()
+                        .finding(Code.DATA_LEFT_BEHIND))
+                .containsPattern(error);
     }
 
     @Test
@@ -183,5 +187,25 @@ class PinsTest {
                 .startsWith("wait");
         assertThat(shop.hears(3, "m3", Set.of("web"), null).plan(Rules.ONE_WRITER))
                 .isEqualTo("resume host3");
+    }
+
+    @Test
+    void whatAnOverruledMajorityWroteElsewhereIsNamed() {
+        assertThat(shop.runsOn("m2").look().runsOn("m3").look().finding(Code.DATA_LEFT_BEHIND))
+                .contains("on host2");
+    }
+
+    @Test
+    void theSurvivorsOwnPinsWaitForNoList() {
+        shop.runsOn("m1")
+                .look()
+                .lose("m2")
+                .force(Result.UNKNOWN)
+                .scene
+                .restart()
+                .leader(shop.nodes.toArray(SwarmNode[]::new))
+                .fact(new Question.Services(), new ApiReply.NotAsked<>());
+        assertThat(shop.plan(Rules.PIN)).isEqualTo("pin db on host1");
+        assertThat(shop.pin().plan(Rules.PIN)).isEmpty();
     }
 }
