@@ -41,6 +41,7 @@ public record PeerRequestRouter(
             case PeerRequest.Promise _,
                     PeerRequest.Release _,
                     PeerRequest.CheckServices _,
+                    PeerRequest.Dismiss _,
                     PeerRequest.TasksEnd _,
                     PeerRequest.Heal _ -> healing.answer(from, request);
             case PeerRequest.Status _,

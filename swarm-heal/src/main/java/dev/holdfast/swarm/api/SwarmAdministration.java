@@ -2,6 +2,7 @@ package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Attachment;
+import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
@@ -9,6 +10,8 @@ import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,4 +93,38 @@ public interface SwarmAdministration {
     /** Pauses an active node and gives it the label {@value SwarmNode#HELD}, or undoes that. */
     @Changes
     ApiReply<String> hold(String nodeId, boolean held);
+    /** Passes each object of the Swarm on. {@return the ids of the nodes that were healthy afterwards} */
+    default ApiReply<Set<String>> readSpecs(Consumer<Spec> each) {
+        return new ApiReply.Ok<>(Set.of());
+    }
+
+    /** Creates or updates an object. A service keeps its pin, or is pinned to {@code home}. */
+    @Changes
+    default ApiReply<String> put(Spec spec, @Nullable String home) {
+        return new ApiReply.NotAsked<>();
+    }
+
+    @Changes
+    default ApiReply<String> remove(DroppedChange.Kind kind, String name) {
+        return new ApiReply.NotAsked<>();
+    }
+
+    /**
+     * One object, without ids and without what Holdfast has added.
+     *
+     * @param json null if it is not to be kept
+     */
+    record Spec(
+            DroppedChange.Kind kind,
+            String name,
+            String fingerprint,
+            @Nullable Secret json) {
+        public String subject() {
+            return kind.subject(name);
+        }
+
+        public Spec withoutJson() {
+            return new Spec(kind, name, fingerprint, null);
+        }
+    }
 }

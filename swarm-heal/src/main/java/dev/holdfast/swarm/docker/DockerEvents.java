@@ -25,7 +25,7 @@ public record DockerEvents(EngineClient client) implements EngineEvents {
 
     /** Without the commands that health checks run. */
     private static final String FILTER = DockerApi.filter(Map.of(
-            "type", List.of("container", "service", "node", "secret", "config"),
+            "type", List.of("container", "service", "node", "secret", "config", "network"),
             "event",
                     List.of(
                             "create",

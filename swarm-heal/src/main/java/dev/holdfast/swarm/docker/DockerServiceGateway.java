@@ -94,11 +94,13 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> pin(String serviceId, String host) {
-        return api.update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> {
-            removePin(spec);
-            spec.withObject("/Labels").put(SwarmService.PIN, host);
-            spec.withArray("/TaskTemplate/Placement/Constraints").add(SwarmService.constraintFor(host));
-        });
+        return api.update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> addPin(spec, host));
+    }
+
+    static void addPin(ObjectNode spec, String host) {
+        removePin(spec);
+        spec.withObject("/Labels").put(SwarmService.PIN, host);
+        spec.withArray("/TaskTemplate/Placement/Constraints").add(SwarmService.constraintFor(host));
     }
 
     @Override

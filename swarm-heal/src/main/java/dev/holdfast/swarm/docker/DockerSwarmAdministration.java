@@ -4,7 +4,6 @@ import static dev.holdfast.swarm.docker.DockerApi.filter;
 import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
 import static dev.holdfast.swarm.docker.EngineJson.text;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Swarm;
@@ -14,19 +13,22 @@ import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.docker.EngineJson.Verbatim;
-import dev.holdfast.swarm.host.StateFolder;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The engine's administrative calls. A join answers late: the engine tries for 20 s, and goes on in the background. */
 public final class DockerSwarmAdministration implements SwarmAdministration {
@@ -105,8 +107,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
             all = all.then(before -> api.list(path, Verbatim.class, item -> item(kind, item))
                     .map(list -> Stream.concat(before.stream(), sorted(list)).toList()));
         }
-        return all.then(items -> api.get("/swarm", JsonNode.class).map(swarm -> {
-            String settings = fingerprint(swarm.path("Spec").toString() + swarm.path("JoinTokens"));
+        return all.then(items -> api.get("/swarm", ObjectNode.class).map(swarm -> {
+            String settings = DockerSpecs.fingerprint(swarm.deepCopy().retain("Spec", "JoinTokens"));
             var own = new SwarmObjects.Item("swarm", text(swarm, "ID"), "settings or join tokens", settings);
             return new SwarmObjects(
                     Stream.concat(items.stream(), Stream.of(own)).toList());
@@ -129,6 +131,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         }
         if (spec.path("TaskTemplate") instanceof ObjectNode template) {
             template.remove("ForceUpdate");
+            DockerServiceGateway.removePin(spec);
         }
         spec.remove("Role");
         removeHold(spec);
@@ -138,11 +141,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
             return Optional.empty();
         }
         String name = item.host() != null ? text(item.host().name()) : text(spec, "Name");
-        return Optional.of(new SwarmObjects.Item(kind, text(item.id()), name, fingerprint(spec.toString())));
-    }
-
-    private static String fingerprint(String text) {
-        return StateFolder.checksum(text).substring(0, 16);
+        return Optional.of(new SwarmObjects.Item(kind, text(item.id()), name, DockerSpecs.fingerprint(spec)));
     }
 
     @Override
@@ -172,7 +171,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     /** A node that somebody has drained meanwhile stays so. */
-    private static void removeHold(ObjectNode spec) {
+    static void removeHold(ObjectNode spec) {
         if (spec.path("Labels") instanceof ObjectNode labels
                 && labels.remove(SwarmNode.HELD) != null
                 && text(spec, "Availability").equals("pause")) {
@@ -194,5 +193,20 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                 new ApiReply.Failed<>(fault, secret.redact(detail));
             case ApiReply.Ok<String> _, ApiReply.NotAsked<String> _ -> reply;
         };
+    }
+
+    @Override
+    public ApiReply<Set<String>> readSpecs(Consumer<Spec> each) {
+        return new DockerSpecs(api).read(each);
+    }
+
+    @Override
+    public ApiReply<String> put(Spec spec, @Nullable String home) {
+        return new DockerSpecs(api).put(spec, home);
+    }
+
+    @Override
+    public ApiReply<String> remove(DroppedChange.Kind kind, String name) {
+        return new DockerSpecs(api).remove(kind, name);
     }
 }

@@ -185,6 +185,13 @@ public final class Reconciler {
             }
 
             // The managers.
+            case PeerRequest.Dismiss _ -> {
+                journal.note("dismissed", from + " has dismissed what a force dropped");
+                tell(new Observation.Requested(from, request));
+                tell(new Observation.Changed(Question.Change.NODE, ports.clock().moment()));
+                yield new PeerReply.Done("");
+            }
+
             case PeerRequest.Standing(String nodeId) ->
                 new RejoinAnswers(world(), ports.administration()).standing(nodeId);
             case PeerRequest.Inventory _ -> new RejoinAnswers(world(), ports.administration()).inventory();

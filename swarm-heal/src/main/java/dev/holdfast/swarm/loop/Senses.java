@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.sense.KeptSpecs;
 import dev.holdfast.swarm.sense.Ports;
 import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
@@ -118,5 +119,9 @@ final class Senses {
         if (!Thread.currentThread().isInterrupted()) {
             world.tell(answer);
         }
+    }
+
+    KeptSpecs keptSpecs() {
+        return sensors.keptSpecs();
     }
 }

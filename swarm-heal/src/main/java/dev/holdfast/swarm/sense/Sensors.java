@@ -37,10 +37,12 @@ public final class Sensors {
 
     private final Ports ports;
     private final Journal journal;
+    private final KeptSpecs keptSpecs;
 
     public Sensors(Ports ports, Journal journal) {
         this.ports = ports;
         this.journal = journal;
+        this.keptSpecs = new KeptSpecs(ports);
     }
 
     /** {@return the answer, with its times} */
@@ -88,6 +90,8 @@ public final class Sensors {
             case Question.LinkDown(int index) -> ports.host().linksDown().containsKey(index);
 
             // The managers.
+            case Question.Dropped dropped -> keptSpecs.look(dropped, world);
+
             case Question.Inventory _ -> ports.administration().inventory();
             case Question.Setup _ -> ports.administration().setup();
             case Question.NewAddress(String old) ->
@@ -161,5 +165,9 @@ public final class Sensors {
     public static ApiReply<Workload> workload(ServiceGateway engine) {
         return engine.services()
                 .then(services -> engine.tasks().map(tasks -> new Workload(services, tasks, engine.listsEndedTasks())));
+    }
+
+    public KeptSpecs keptSpecs() {
+        return keptSpecs;
     }
 }

@@ -57,6 +57,13 @@ public enum Code {
     SWARM_NO_LEADER(Severity.ERROR),
     /** Two managers lead the same Swarm. */
     TWO_LEADERS(Severity.ERROR),
+    /** The managers have a quorum, but have lost a manager together with their witness. It may force. */
+    CHANGES_MAY_BE_DROPPED(Severity.WARNING),
+    /** A manager has forced while the others had a leader. */
+    QUORUM_OVERRULED(Severity.WARNING),
+    /** After a force, Docker has dropped what the other managers had changed. */
+    CHANGES_DROPPED(Severity.ERROR),
+
     /** Docker does not run or can't be asked. */
     DOCKER_DOWN(Severity.ERROR),
     /** A Swarm node has a problem that it can't fix by itself. */

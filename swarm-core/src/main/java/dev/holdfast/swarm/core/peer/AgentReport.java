@@ -41,7 +41,7 @@ public record AgentReport(
         Serving serving,
         @Nullable Set<String> unnamedVolumes,
         @Nullable Reason obstacle,
-        @Nullable ForeignForce foreignForce) {
+        @Nullable ForeignForce foreignForce, ForceNews forces) {
 
     /** The report of an agent that could heal, and knows of no force by somebody else. */
     public AgentReport(
@@ -75,7 +75,7 @@ public record AgentReport(
                 serving,
                 unnamedVolumes,
                 null,
-                null);
+                null, ForceNews.NONE);
     }
 
     /** A host with more services does not list them. */

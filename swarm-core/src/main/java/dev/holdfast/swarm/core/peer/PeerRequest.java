@@ -62,6 +62,9 @@ public sealed interface PeerRequest {
     /** Asks for the Swarm's objects: answered with {@link PeerReply.Inventory}. */
     record Inventory() implements PeerRequest {}
 
+    /** An operator gives up what a force has dropped: answered with {@link PeerReply.Done}. */
+    record Dismiss() implements PeerRequest {}
+
     /** Asks to check the services now. Answered with {@link PeerReply.Done} at once; the result appears in the status. */
     record CheckServices() implements PeerRequest {}
 

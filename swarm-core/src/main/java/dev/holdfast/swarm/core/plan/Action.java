@@ -64,6 +64,8 @@ public enum Action implements LabelledEnum {
     PROMOTE(Call.Promote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
     DEMOTE(Call.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
     REMOVE(Call.Remove.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
+    /** Only by order. */
+    PUT_BACK(Call.PutBack.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
 
     // Data.
     PIN(Call.Pin.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),

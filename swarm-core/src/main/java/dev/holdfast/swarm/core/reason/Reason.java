@@ -166,6 +166,7 @@ public enum Reason implements LabelledEnum {
     WOULD_BE_LOST(
             "this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
     INVENTORY_UNKNOWN("it is not known what would be lost"),
+    OLD_TASK_RUNS("this node has left, and joins only after its old tasks have ended"),
     NO_TOKEN("the other agent gives no token"),
     /** The token, or the managers that it leads to, are of another CA. */
     ANOTHER_SWARM(

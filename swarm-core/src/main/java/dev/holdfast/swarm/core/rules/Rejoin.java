@@ -54,7 +54,12 @@ final class Rejoin implements Rule {
         SwarmSnapshot seen = world.engine().snapshot();
         Rejoining begun = Rejoining.of(world);
         if (begun != null || seen == null) {
-            return begun == null ? List.of() : addressNeeds(begun.leave().former());
+            return begun == null
+                    ? List.of()
+                    : Stream.concat(
+                                    addressNeeds(begun.leave().former()).stream(),
+                                    Stream.of(new Need(new Question.Containers(), OFTEN)))
+                            .toList();
         }
         DroppedOut node = DroppedOut.of(world, seen);
         if (node.speakers().isEmpty()) {

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
@@ -11,12 +12,14 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -96,6 +99,15 @@ record Rejoining(World world, History.Entry left, Call.Leave leave, History step
         if (world.hosts().configured() == 0) {
             return new Plan.Refuse(
                     Reason.PEER_CHANNEL_MISSING, "this node has left its swarm and can't ask for a join token");
+        }
+        // Its successor would start beside it, on the same volume.
+        Optional<TaskContainer> old = world.value(new Question.Containers()).orElse(List.of()).stream()
+                .filter(task -> task.nodeId().equals(leave.former().id()))
+                .findFirst();
+        if (old.isPresent()) {
+            return new Plan.Refuse(
+                    Reason.OLD_TASK_RUNS,
+                    "if it does not end: docker rm --force " + old.get().container());
         }
         return switch (Rejoin.advertise(world, leave.former())) {
             case AdvertiseAddress.Unusable address -> Rejoin.without(address);

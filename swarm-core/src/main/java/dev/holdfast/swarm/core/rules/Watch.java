@@ -49,7 +49,8 @@ public final class Watch {
         }
         needs.addAll(CheckSchedule.needs(world));
         needs.addAll(Evidence.watched(world));
-        return needs;
+        needs.addAll(world.memory().absence().needs(world));
+return needs;
     }
 
     /** No event tells that the leader is lost. But the other agents do, by their reports or by their silence. */

@@ -21,7 +21,7 @@ public record Memory(
         OneWayCut cut,
         TaskMap tasks,
         Roles roles,
-        Announcements announcements) {
+        Announcements announcements, Absence absence) {
 
     public static final Memory EMPTY = new Memory(
             false,
@@ -32,7 +32,7 @@ public record Memory(
             OneWayCut.NONE,
             TaskMap.NONE,
             Roles.NONE,
-            Announcements.NONE);
+            Announcements.NONE, Absence.NONE);
 
     /** @param world has the answer already */
     Memory after(Observation seen, World world) {
@@ -51,6 +51,6 @@ public record Memory(
                 cut.after(seen, world),
                 tasks.after(answer.question(), world),
                 roles.after(answer, snapshot, world),
-                announcements.after(seen, world));
+                announcements.after(seen, world), absence.after(answer, snapshot, world));
     }
 }

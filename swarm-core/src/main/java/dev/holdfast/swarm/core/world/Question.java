@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Overlay;
@@ -19,6 +20,7 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.plan.Plan;
 import java.net.InetAddress;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,7 +38,7 @@ public sealed interface Question<T> {
         /** The engine has started or stopped. */
         ENGINE,
         NODE,
-        /** A service, a secret or a config. Only managers hear of them. */
+        /** A service, a secret, a config or a network. Only managers hear of them. */
         SERVICE,
         /** A container on this host. */
         CONTAINER
@@ -158,6 +160,21 @@ public sealed interface Question<T> {
     record LinkDown(int index) implements Question<Boolean> {}
 
     // ---- the managers
+
+    /**
+     * The changes that a force elsewhere has dropped. Its sensor also keeps those that one may drop. Needs a leader.
+     *
+     * @param lost the ids of the lost managers
+     * @param noticed names the last force
+     * @param open false once that is dealt with
+     */
+    record Dropped(String clusterId, List<String> lost, Instant noticed, boolean open)
+            implements Question<ApiReply<List<DroppedChange>>> {
+        @Override
+        public boolean dependsOn(Change change) {
+            return change == Change.SERVICE || change == Change.NODE;
+        }
+    }
 
     /** What people have made in the Swarm. Needs a leader. */
     record Inventory() implements Question<ApiReply<SwarmObjects>> {}

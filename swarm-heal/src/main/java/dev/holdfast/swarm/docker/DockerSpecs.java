@@ -1,0 +1,243 @@
+package dev.holdfast.swarm.docker;
+
+import static dev.holdfast.swarm.docker.EngineJson.text;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.api.SwarmAdministration.Spec;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DroppedChange.Kind;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.docker.EngineJson.Verbatim;
+import dev.holdfast.swarm.host.StateFolder;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the Swarm's specs in a form that fits every copy of it, with names in the place of ids, and sends them back. */
+record DockerSpecs(DockerApi api) {
+    private static final String CONTAINER = "/TaskTemplate/ContainerSpec/";
+    private static final List<String> REFERENCES = List.of("Secret", "Config");
+
+    /** {@return the ids of the healthy nodes, read after all else} */
+    ApiReply<Set<String>> read(Consumer<Spec> each) {
+        Map<String, String> networks = new HashMap<>();
+        return list("/networks" + DockerApi.filter("scope", "swarm"), ObjectNode.class, network -> {
+                    networks.put(text(network, "Id"), text(network, "Name"));
+                    each.accept(network(network));
+                })
+                .then(_ -> list("/services", Verbatim.class, item -> each.accept(service(spec(item), networks))))
+                .then(_ -> list(
+                        "/configs",
+                        Verbatim.class,
+                        item -> each.accept(whole(Kind.CONFIG, text(spec(item), "Name"), spec(item)))))
+                .then(_ -> list(
+                        "/secrets",
+                        Verbatim.class,
+                        item -> each.accept(new Spec(Kind.SECRET, text(spec(item), "Name"), text(item.id()), null))))
+                // Unlike the list of networks, this fails without a leader.
+                .then(_ -> api.get("/swarm", ObjectNode.class))
+                .then(swarm -> {
+                    each.accept(whole(Kind.SWARM, "settings or join tokens", swarm.retain("Spec", "JoinTokens"))
+                            .withoutJson());
+                    return api.list("/nodes", ObjectNode.class, node -> node);
+                })
+                .map(nodes -> {
+                    byHost(nodes)
+                            .forEach((host, node) -> each.accept(whole(
+                                    Kind.NODE, host, node.withObject("/Spec").retain("Labels", "Availability"))));
+                    return nodes.stream()
+                            .filter(DockerSpecs::isHealthy)
+                            .map(node -> text(node, "ID"))
+                            .collect(Collectors.toSet());
+                });
+    }
+
+    private <M> ApiReply<List<Boolean>> list(String path, Class<M> type, Consumer<M> each) {
+        return api.list(path, type, item -> {
+            each.accept(item);
+            return true;
+        });
+    }
+
+    private static boolean isHealthy(JsonNode node) {
+        return node.has("ManagerStatus")
+                ? node.at("/ManagerStatus/Reachability").asText().equals("reachable")
+                : node.at("/Status/State").asText().equals("ready");
+    }
+
+    /** A host that has joined again has two entries. The newer one counts. */
+    private static Map<String, ObjectNode> byHost(List<ObjectNode> nodes) {
+        Map<String, ObjectNode> hosts = new TreeMap<>();
+        nodes.stream()
+                .sorted(Comparator.comparing(node -> text(node, "CreatedAt")))
+                .forEach(node -> hosts.put(text(node.at("/Description/Hostname").asText()), node));
+        hosts.remove("");
+        return hosts;
+    }
+
+    private static ObjectNode spec(Verbatim item) {
+        return Objects.requireNonNullElseGet(item.spec(), EngineJson.JSON::createObjectNode);
+    }
+
+    private static Spec network(ObjectNode network) {
+        network.retain(
+                "Name",
+                "Driver",
+                "Scope",
+                "EnableIPv6",
+                "IPAM",
+                "Internal",
+                "Attachable",
+                "Ingress",
+                "ConfigFrom",
+                "Options",
+                "Labels");
+        if (network.path("Options") instanceof ObjectNode options) {
+            options.remove("com.docker.network.driver.overlay.vxlanid_list");
+        }
+        // The leader fills in the driver and the subnet a moment later.
+        if (text(network, "Driver").isEmpty()) {
+            network.put("Driver", "overlay");
+        }
+        return new Spec(
+                Kind.NETWORK,
+                text(network, "Name"),
+                fingerprint(network.deepCopy().without("IPAM")),
+                new Secret(network.toString()));
+    }
+
+    private static Spec service(ObjectNode spec, Map<String, String> networks) {
+        DockerServiceGateway.removePin(spec);
+        spec.withObject("/TaskTemplate").remove("ForceUpdate");
+        objects(spec, "/TaskTemplate/Networks")
+                .forEach(one -> one.put("Target", networks.getOrDefault(text(one, "Target"), text(one, "Target"))));
+        REFERENCES.forEach(kind -> objects(spec, CONTAINER + kind + "s").forEach(one -> one.remove(kind + "ID")));
+        return whole(Kind.SERVICE, text(spec, "Name"), spec);
+    }
+
+    private static List<ObjectNode> objects(JsonNode spec, String pointer) {
+        return spec.at(pointer)
+                .valueStream()
+                .filter(JsonNode::isObject)
+                .map(ObjectNode.class::cast)
+                .toList();
+    }
+
+    private static Spec whole(Kind kind, String name, ObjectNode spec) {
+        return new Spec(kind, name, fingerprint(spec), new Secret(spec.toString()));
+    }
+
+    /** The engine makes no difference between a part that is empty and one that is missing. */
+    static String fingerprint(JsonNode spec) {
+        return StateFolder.checksum(withoutEmptyParts(spec.deepCopy()).toString())
+                .substring(0, 16);
+    }
+
+    private static JsonNode withoutEmptyParts(JsonNode node) {
+        node.forEach(DockerSpecs::withoutEmptyParts);
+        return node instanceof ObjectNode object
+                ? object.removeIf(part -> part.isNull() || (part.isContainerNode() && part.isEmpty()))
+                : node;
+    }
+
+    ApiReply<String> remove(Kind kind, String name) {
+        return kind == Kind.NODE
+                ? byHand("docker node rm " + name)
+                : idOf(kind, name)
+                        .then(id -> id.isEmpty()
+                                ? new ApiReply.Ok<>("done")
+                                : api.command("DELETE", "/" + kind.label() + "s/" + id.get(), null));
+    }
+
+    ApiReply<String> put(Spec kept, @Nullable String home) {
+        if (kept.json() == null) {
+            return byHand(
+                    kept.kind().isSecret()
+                            ? "its content is secret, and was not kept"
+                            : "there was no room to keep its spec");
+        }
+        ObjectNode spec;
+        try {
+            spec = EngineJson.JSON.readValue(kept.json().reveal(), ObjectNode.class);
+        } catch (IOException _) {
+            return byHand("the kept spec can't be read");
+        }
+        return idOf(kept.kind(), kept.name()).then(id -> switch (kept.kind()) {
+            case NODE ->
+                id.isEmpty()
+                        ? byHand("that host must join the Swarm again")
+                        : api.update("/nodes/" + id.get(), "", now -> now.setAll(spec));
+            case SERVICE -> withIds(spec).then(_ -> putService(id, spec, home));
+            default ->
+                id.isEmpty()
+                        ? api.command("POST", "/" + kept.kind().label() + "s/create", spec)
+                        : byHand("remove the other " + kept.subject() + ", and put it back then");
+        });
+    }
+
+    private ApiReply<String> putService(Optional<String> id, ObjectNode spec, @Nullable String home) {
+        if (id.isEmpty()) {
+            return api.command("POST", "/services/create", pinned(spec, home));
+        }
+        return api.update("/services/" + id.get(), "&registryAuthFrom=spec", now -> {
+            spec.withObject("/TaskTemplate")
+                    .put("ForceUpdate", now.at("/TaskTemplate/ForceUpdate").asLong());
+            pinned(spec, now.path("Labels").path(SwarmService.PIN).asText(home));
+            now.removeAll().setAll(spec);
+        });
+    }
+
+    private static ObjectNode pinned(ObjectNode spec, @Nullable String host) {
+        if (host != null) {
+            DockerServiceGateway.addPin(spec, host);
+        }
+        return spec;
+    }
+
+    private ApiReply<?> withIds(ObjectNode spec) {
+        ApiReply<ObjectNode> all = new ApiReply.Ok<>(spec);
+        for (String field : REFERENCES) {
+            Kind kind = Kind.valueOf(field.toUpperCase(Locale.ROOT));
+            for (ObjectNode one : objects(spec, CONTAINER + field + "s")) {
+                String name = text(one, field + "Name");
+                all = all.then(_ -> idOf(kind, name))
+                        .then(id -> id.isEmpty()
+                                ? byHand("create " + kind.subject(name) + ", and put it back then")
+                                : new ApiReply.Ok<>(one.put(field + "ID", id.get())));
+            }
+        }
+        return all;
+    }
+
+    /** Not by its path: the engine would take a name such as {@code db} for the beginning of an id. */
+    private ApiReply<Optional<String>> idOf(Kind kind, String name) {
+        if (kind == Kind.NODE) {
+            return api.list("/nodes", ObjectNode.class, node -> node)
+                    .map(nodes -> Optional.ofNullable(byHost(nodes).get(name)).map(node -> text(node, "ID")));
+        }
+        String filter = kind == Kind.NETWORK ? DockerApi.filter("scope", "swarm") : DockerApi.filter("name", name);
+        return api.list(
+                        "/" + kind.label() + "s" + filter,
+                        Verbatim.class,
+                        item -> Optional.ofNullable(item.id())
+                                .filter(_ -> name.equals(item.name()) || name.equals(text(spec(item), "Name"))))
+                .map(ids -> ids.stream().flatMap(Optional::stream).findFirst());
+    }
+
+    private static <T> ApiReply<T> byHand(String advice) {
+        return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "by hand: " + advice);
+    }
+}
