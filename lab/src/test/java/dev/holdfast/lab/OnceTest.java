@@ -152,7 +152,7 @@ class OnceTest {
             Await.until(
                     "the witness to have answered",
                     SOON,
-                    () -> home.host().read("state/once-partition.json").contains("gateway"));
+                    () -> home.host().read("state/memory.json").contains("gateway"));
         }
 
         void awaitSameTask() {

@@ -28,7 +28,6 @@ import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.once.OnceKeeper;
-import dev.holdfast.swarm.once.PartitionTieBreaker;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
@@ -102,18 +101,10 @@ public final class SwarmSupervisor implements AutoCloseable {
                 new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
         SwarmHealer healer = new SwarmHealer(settings, threads -> ports(docker, heartbeats, threads), listener);
         Reconciler loop = healer.loop();
-        PartitionTieBreaker tieBreaker = new PartitionTieBreaker(
-                () -> new PartitionTieBreaker.View(
-                        loop.world().settings().heal(), loop.world().engine().snapshot()),
-                new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::witnessAnswers),
-                new TcpManagerProbe(hostAnswers()),
-                StateFolder.in(stateDir),
-                HealClock.system());
         OnceKeeper once = new OnceKeeper(
                 new DockerOnceEngine(docker, () -> loop.world().memory().copy().nodeId(), heartbeats),
                 loop::world,
                 peers.get(),
-                tieBreaker,
                 StateFolder.in(stateDir));
         running = new Running(settings.swarm().dockerHost(), docker, healer, once);
         mastership.setListener(since -> loop.tell(new Observation.Mastership(since.isPresent())));

@@ -6,9 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.api.SwarmAdministration.Spec;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DroppedChange.Kind;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.docker.EngineJson.Verbatim;
 import dev.holdfast.swarm.host.StateFolder;
@@ -55,6 +55,7 @@ record DockerSpecs(DockerApi api) {
                     return api.list("/nodes", ObjectNode.class, node -> node);
                 })
                 .map(nodes -> {
+                    nodes.forEach(node -> DockerSwarmAdministration.removeHold(node.withObject("/Spec")));
                     byHost(nodes)
                             .forEach((host, node) -> each.accept(whole(
                                     Kind.NODE, host, node.withObject("/Spec").retain("Labels", "Availability"))));
@@ -179,7 +180,10 @@ record DockerSpecs(DockerApi api) {
             case NODE ->
                 id.isEmpty()
                         ? byHand("that host must join the Swarm again")
-                        : api.update("/nodes/" + id.get(), "", now -> now.setAll(spec));
+                        : api.update("/nodes/" + id.get(), "", now -> {
+                            boolean held = now.path("Labels").has(SwarmNode.HELD);
+                            DockerSwarmAdministration.setHold(now.setAll(spec), held);
+                        });
             case SERVICE -> withIds(spec).then(_ -> putService(id, spec, home));
             default ->
                 id.isEmpty()
@@ -238,6 +242,6 @@ record DockerSpecs(DockerApi api) {
     }
 
     private static <T> ApiReply<T> byHand(String advice) {
-        return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "by hand: " + advice);
+        return new ApiReply.NotAsked<>("by hand: " + advice);
     }
 }

@@ -162,12 +162,14 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> hold(String nodeId, boolean held) {
-        return api.update("/nodes/" + nodeId, "", spec -> {
-            removeHold(spec);
-            if (held && text(spec, "Availability").equals("active")) {
-                spec.put("Availability", "pause").withObject("/Labels").put(SwarmNode.HELD, "true");
-            }
-        });
+        return api.update("/nodes/" + nodeId, "", spec -> setHold(spec, held));
+    }
+
+    static void setHold(ObjectNode spec, boolean held) {
+        removeHold(spec);
+        if (held && text(spec, "Availability").equals("active")) {
+            spec.put("Availability", "pause").withObject("/Labels").put(SwarmNode.HELD, "true");
+        }
     }
 
     /** A node that somebody has drained meanwhile stays so. */

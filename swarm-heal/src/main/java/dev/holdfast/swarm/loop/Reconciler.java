@@ -54,6 +54,7 @@ public final class Reconciler {
     private final Executor executor;
     private final Voting voting;
     private final Orders orders;
+    private final DroppedChanges dropped;
     private final Decisions decisions;
     private final AtomicBoolean saving = new AtomicBoolean();
     private volatile Memory saved;
@@ -77,6 +78,7 @@ public final class Reconciler {
         this.voting = new Voting(ports, world);
         this.orders = new Orders(ports.clock(), gate, world, senses, journal);
         this.executor = new Executor(ports, gate, world, senses, journal, voting);
+        this.dropped = new DroppedChanges(ports, world, senses, journal);
         this.decisions = new Decisions(journal, listener, saved);
     }
 
@@ -185,12 +187,7 @@ public final class Reconciler {
             }
 
             // The managers.
-            case PeerRequest.Dismiss _ -> {
-                journal.note("dismissed", from + " has dismissed what a force dropped");
-                tell(new Observation.Requested(from, request));
-                tell(new Observation.Changed(Question.Change.NODE, ports.clock().moment()));
-                yield new PeerReply.Done("");
-            }
+            case PeerRequest.Dismiss _ -> dropped.dismiss(from);
 
             case PeerRequest.Standing(String nodeId) ->
                 new RejoinAnswers(world(), ports.administration()).standing(nodeId);
@@ -206,6 +203,10 @@ public final class Reconciler {
 
     public Orders orders() {
         return orders;
+    }
+
+    public DroppedChanges dropped() {
+        return dropped;
     }
 
     public Journal journal() {

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.peer.TaskAssignments;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.Partition;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.StateFolder;
@@ -99,12 +100,11 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     private final OnceEngine engine;
     private final OnceEngine idleEngine;
-    private final Supplier<String> nodeId;
+    private final Supplier<View> view;
     private final Peers peers;
     private final StateFolder folder;
     private final HostUptime clock;
     private final Freezer freezer;
-    private final PartitionTieBreaker tieBreaker;
     private final OncePolicy policy;
     private @Nullable Thread thread;
     private Known saved;
@@ -150,14 +150,12 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
      *
      * @param peers the other agents, which a worker needs
      */
-    public OnceKeeper(
-            OnceEngine engine, Supplier<World> world, Peers peers, PartitionTieBreaker tieBreaker, StateFolder folder) {
+    public OnceKeeper(OnceEngine engine, Supplier<World> world, Peers peers, StateFolder folder) {
         this(
                 engine,
                 new IdleOnceEngine(engine, world),
-                () -> world.get().nodeId(),
+                () -> View.of(world.get()),
                 peers,
-                tieBreaker,
                 folder,
                 HostUptime.ofThisHost(),
                 new CgroupFreezer(folder.pathOf(FILE)));
@@ -167,17 +165,15 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     OnceKeeper(
             OnceEngine engine,
             OnceEngine idleEngine,
-            Supplier<String> nodeId,
+            Supplier<View> view,
             Peers peers,
-            PartitionTieBreaker tieBreaker,
             StateFolder folder,
             HostUptime clock,
             Freezer freezer) {
         this.engine = engine;
         this.idleEngine = idleEngine;
-        this.nodeId = nodeId;
+        this.view = view;
         this.peers = peers;
-        this.tieBreaker = tieBreaker;
         this.folder = folder;
         this.clock = clock;
         this.freezer = freezer;
@@ -205,7 +201,6 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 .name("swarm-once-new")
                 .start(() ->
                         repeat(this::guardNewContainers, () -> isInUse() ? NEW_CONTAINERS_INTERVAL : IDLE_INTERVAL));
-        Thread.ofVirtual().name("swarm-once-witness").start(() -> repeat(tieBreaker::check, tieBreaker::pause));
     }
 
     private void save(Known now) {
@@ -288,7 +283,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         return Stream.concat(policy.guarded(running).stream(), running.stream())
                 .map(TaskContainer::nodeId)
                 .findFirst()
-                .orElseGet(nodeId);
+                .orElseGet(() -> view.get().nodeId());
     }
 
     /**
@@ -322,7 +317,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** {@return the leader's answer, unless another leader may start the same tasks} Workers get no answer then either. */
     private @Nullable TaskAssignments askLeader(String node, Set<String> serviceIds) {
         TaskAssignments assignments = engine().ask(node, serviceIds);
-        boolean distrusted = assignments != null && tieBreaker.hasRival();
+        boolean distrusted = assignments != null && view.get().hasRival();
         leaderDistrusted = distrusted;
         return distrusted ? null : assignments;
     }
@@ -362,7 +357,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     /** The engine starts assigned tasks even without a leader. {@link #poll} is too slow then: it waits seconds for an answer. */
     void guardNewContainers() {
-        List<TaskContainer> seen = isCutOff() && isInUse() && !nodeId.get().isEmpty() ? tasks() : null;
+        List<TaskContainer> seen =
+                isCutOff() && isInUse() && !view.get().nodeId().isEmpty() ? tasks() : null;
         synchronized (this) {
             if (seen != null && isCutOff() && !closed) {
                 freezer.freezeAt(policy.deadline(seen), containers(policy.guarded(seen)));
@@ -580,5 +576,12 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         /** Cancels pending freezes. Frozen containers stay frozen. */
         @Override
         void close();
+    }
+
+    /** What it needs of the world. */
+    record View(String nodeId, boolean hasRival) {
+        static View of(World world) {
+            return new View(world.nodeId(), Partition.hasRival(world));
+        }
     }
 }

@@ -89,7 +89,15 @@ record ForceSensors(Ports ports, World world) {
     }
 
     Witness.Answer witness(Witness witness) {
-        return ports.witnesses().ask(witness, ownAddress());
+        // The engine may be down during a split.
+        InetAddress own = ownAddress();
+        return ports.witnesses()
+                .ask(
+                        witness,
+                        own != null
+                                ? own
+                                : AdvertiseAddress.literal(
+                                        world.memory().roles().own().address()));
     }
 
     OneWayCut.Deaf rivals() {

@@ -90,6 +90,7 @@ public final class Sensors {
             case Question.LinkDown(int index) -> ports.host().linksDown().containsKey(index);
 
             // The managers.
+            case Question.Port(Endpoint manager) -> ports.managers().ask(manager);
             case Question.Dropped dropped -> keptSpecs.look(dropped, world);
 
             case Question.Inventory _ -> ports.administration().inventory();

@@ -66,9 +66,8 @@ class OnceKeeperTest {
         return new OnceKeeper(
                 new Worker(),
                 new Worker(),
-                () -> "worker",
+                () -> new OnceKeeper.View("worker", false),
                 new Managers(),
-                PartitionTieBreakerTest.idle(folder),
                 folder,
                 () -> Duration.ofMillis(now),
                 new Recorder());

@@ -294,9 +294,8 @@ final class OnceWorld {
                 agent = new OnceKeeper(
                         this,
                         this,
-                        () -> "",
+                        () -> new OnceKeeper.View("", false),
                         NoPeers.NONE,
-                        PartitionTieBreakerTest.idle(folder),
                         folder,
                         () -> Duration.ofMillis(clock),
                         freezer);

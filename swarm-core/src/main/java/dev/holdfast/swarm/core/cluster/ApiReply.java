@@ -25,7 +25,11 @@ public sealed interface ApiReply<T> {
     record Failed<T>(ConnectionFault fault, String detail) implements ApiReply<T> {}
 
     /** The request was not sent. */
-    record NotAsked<T>() implements ApiReply<T> {}
+    record NotAsked<T>(String why) implements ApiReply<T> {
+        public NotAsked() {
+            this("not asked");
+        }
+    }
 
     /** {@return the result of {@code next} on success, otherwise the same failure} */
     default <R> ApiReply<R> then(Function<T, ApiReply<R>> next) {
@@ -33,7 +37,7 @@ public sealed interface ApiReply<T> {
             case Ok<T>(T value) -> next.apply(value);
             case Refused<T>(int status, String message) -> new Refused<>(status, message);
             case Failed<T>(ConnectionFault fault, String detail) -> new Failed<>(fault, detail);
-            case NotAsked<T>() -> new NotAsked<>();
+            case NotAsked<T>(String why) -> new NotAsked<>(why);
         };
     }
 
@@ -54,7 +58,7 @@ public sealed interface ApiReply<T> {
             case Ok<T>(T value) -> String.valueOf(value);
             case Refused<T>(int status, String message) -> "the engine answered " + status + ": " + message;
             case Failed<T>(ConnectionFault fault, String detail) -> fault.label() + ": " + detail;
-            case NotAsked<T>() -> "not asked";
+            case NotAsked<T>(String why) -> why;
         };
     }
 }

@@ -40,7 +40,7 @@ public final class SwarmClassifier {
                         ConnectionFault.NOT_UNDERSTOOD,
                         "engine refused GET /info with " + status + ": " + message,
                         observedNanos);
-            case ApiReply.NotAsked<EngineInfo>() -> down(ConnectionFault.NO_ANSWER, "engine not asked", observedNanos);
+            case ApiReply.NotAsked<EngineInfo> _ -> down(ConnectionFault.NO_ANSWER, "engine not asked", observedNanos);
         };
     }
 
@@ -81,7 +81,7 @@ public final class SwarmClassifier {
                     case NO_ANSWER, NOT_UNDERSTOOD, TOO_LARGE ->
                         of(SwarmState.ELECTING, "no certain answer from the control plane: " + detail);
                 };
-            case ApiReply.NotAsked<List<SwarmNode>>() ->
+            case ApiReply.NotAsked<List<SwarmNode>> _ ->
                 of(SwarmState.ELECTING, "no certain answer from the control plane: " + info.error());
         };
     }

@@ -2,7 +2,9 @@ package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.ForceNews.Overruled;
+import dev.holdfast.swarm.core.world.Partition;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,7 +25,21 @@ public final class ManagerFindings {
     }
 
     private static Optional<Finding> warning(World world) {
-        return Optional.empty(); // WARN
+        if (!Partition.hasRival(world) || !world.engine().is(SwarmState.HAS_LEADER)) {
+            return Optional.empty();
+        }
+        List<Manager> rivals = world.managers().stream()
+                .filter(one -> one.endpoint() != null
+                        && world.timers().partition().rivals().containsKey(one.endpoint()))
+                .toList();
+        return Optional.of(
+                new Finding(
+                        Code.CHANGES_MAY_BE_DROPPED,
+                        SWARM,
+                        "The managers have a quorum, but have lost " + Manager.names(rivals)
+                                + " together with their witness, so the network may be split. If it forces on the other side, changes made here may be dropped.",
+                        List.of(
+                                "Mend the network before you deploy or change anything. Holdfast keeps the specs that change, but no secrets.")));
     }
 
     /** Every host tells it, also a worker and the one that forced. Of several managers, the one that kept most counts. */

@@ -53,7 +53,8 @@ public final class OwnReport {
                         .map(TaskContainer::withUnnamedVolume)
                         .orElse(null),
                 Obstacles.first(world),
-                world.memory().foreignForce(), world.memory().absence().news(world));
+                world.memory().foreignForce(),
+                world.memory().absence().news(world));
     }
 
     private static @Nullable Set<String> runningServices(World world) {

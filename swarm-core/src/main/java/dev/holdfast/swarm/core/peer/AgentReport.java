@@ -41,7 +41,8 @@ public record AgentReport(
         Serving serving,
         @Nullable Set<String> unnamedVolumes,
         @Nullable Reason obstacle,
-        @Nullable ForeignForce foreignForce, ForceNews forces) {
+        @Nullable ForeignForce foreignForce,
+        ForceNews forces) {
 
     /** The report of an agent that could heal, and knows of no force by somebody else. */
     public AgentReport(
@@ -75,7 +76,8 @@ public record AgentReport(
                 serving,
                 unnamedVolumes,
                 null,
-                null, ForceNews.NONE);
+                null,
+                ForceNews.NONE);
     }
 
     /** A host with more services does not list them. */

@@ -19,6 +19,7 @@ import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.NodeTimers;
+import dev.holdfast.swarm.core.world.Partition;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -65,6 +66,12 @@ final class ManagerCount implements Rule {
         Plan plan = change(world, Set.of());
         if (!(plan instanceof Plan.Act)) {
             return plan;
+        }
+        // A new manager would not know of the rival, and would let once tasks run.
+        if (Partition.hasRival(world)) {
+            return new Plan.Refuse(
+                    Reason.WITNESS_SILENT,
+                    "now, or when a manager went silent; that manager may be alive in a split network");
         }
         return switch (world.answer(new Question.Services()).orElse(null)) {
             case null -> new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());

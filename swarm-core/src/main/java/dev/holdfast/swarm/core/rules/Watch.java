@@ -50,7 +50,8 @@ public final class Watch {
         needs.addAll(CheckSchedule.needs(world));
         needs.addAll(Evidence.watched(world));
         needs.addAll(world.memory().absence().needs(world));
-return needs;
+        needs.addAll(world.timers().partition().needs(world));
+        return needs;
     }
 
     /** No event tells that the leader is lost. But the other agents do, by their reports or by their silence. */

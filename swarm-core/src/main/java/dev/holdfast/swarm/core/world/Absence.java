@@ -14,8 +14,10 @@ import dev.holdfast.swarm.core.plan.Result;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,10 +77,15 @@ public record Absence(
     }
 
     private static Optional<Duration> ownForce(World world) {
-        return world.history().of(Action.FORCE).reversed().stream()
+        Stream<Duration> byAgent = world.history().of(Action.FORCE).stream()
                 .filter(entry -> entry.result() != Result.FAILURE)
-                .findFirst()
                 .map(entry -> world.now().since(entry.begun()));
+        Stream<Duration> byHand = Stream.ofNullable(world.memory().foreignForce())
+                .filter(force -> world.managers().stream()
+                        .anyMatch(one -> one.id().equals(world.nodeId())
+                                && one.hostname().equals(force.host())))
+                .map(force -> Duration.between(force.at(), world.now().wall()));
+        return Stream.concat(byAgent, byHand).min(Comparator.naturalOrder());
     }
 
     Absence after(Observation.Answered<?> answer, SwarmSnapshot seen, World world) {
@@ -186,7 +193,7 @@ public record Absence(
         return Optional.empty();
     }
 
-    /** A force by hand is in no report. It shows: the lost manager leads, and this one was thrown out of raft. */
+    /** Without an agent there, a force still shows: the lost manager leads, and this one was thrown out of raft. */
     private Optional<Force> shownForce(List<Lost> back, SwarmSnapshot seen) {
         return back.stream()
                 .filter(one -> thrownOut && seen.leader().map(Manager::id).equals(Optional.of(one.id())))

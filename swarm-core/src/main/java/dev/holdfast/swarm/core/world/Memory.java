@@ -21,7 +21,9 @@ public record Memory(
         OneWayCut cut,
         TaskMap tasks,
         Roles roles,
-        Announcements announcements, Absence absence) {
+        Announcements announcements,
+        Absence absence,
+        Partition.Saved partition) {
 
     public static final Memory EMPTY = new Memory(
             false,
@@ -32,7 +34,9 @@ public record Memory(
             OneWayCut.NONE,
             TaskMap.NONE,
             Roles.NONE,
-            Announcements.NONE, Absence.NONE);
+            Announcements.NONE,
+            Absence.NONE,
+            Partition.Saved.NONE);
 
     /** @param world has the answer already */
     Memory after(Observation seen, World world) {
@@ -51,6 +55,8 @@ public record Memory(
                 cut.after(seen, world),
                 tasks.after(answer.question(), world),
                 roles.after(answer, snapshot, world),
-                announcements.after(seen, world), absence.after(answer, snapshot, world));
+                announcements.after(seen, world),
+                absence.after(answer, snapshot, world),
+                world.timers().partition().saved());
     }
 }

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
@@ -160,6 +161,9 @@ public sealed interface Question<T> {
     record LinkDown(int index) implements Question<Boolean> {}
 
     // ---- the managers
+
+    /** Whether this host itself reaches a manager. Unlike a {@link Probe}, it is no evidence for a force. */
+    record Port(Endpoint manager) implements Question<Reach> {}
 
     /**
      * The changes that a force elsewhere has dropped. Its sensor also keeps those that one may drop. Needs a leader.

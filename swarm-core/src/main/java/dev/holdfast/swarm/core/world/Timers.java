@@ -1,9 +1,12 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * For how long things have been as they are. All of it starts anew with the agent.
@@ -20,9 +23,11 @@ public record Timers(
         Following following,
         SignsOfLife signs,
         NodeTimers nodes,
-        Calm calm) {
+        Calm calm,
+        Partition partition,
+        Call.@Nullable PutBack putBack) {
 
-    static Timers start(Moment now) {
+    static Timers start(Moment now, Memory memory) {
         return new Timers(
                 now,
                 Waiting.start(now),
@@ -33,7 +38,9 @@ public record Timers(
                 Following.NONE,
                 SignsOfLife.NONE,
                 NodeTimers.start(now),
-                Calm.start(now));
+                Calm.start(now),
+                Partition.start(memory.partition(), now),
+                null);
     }
 
     /** {@return since when a rule has wanted this; {@code now} if it is new} */
@@ -57,12 +64,23 @@ public record Timers(
                 following.after(seen),
                 signs.after(seen, world),
                 nodes.after(seen),
-                calm.after(seen, world));
+                calm.after(seen, world),
+                partition.after(seen, world),
+                putBackAfter(seen));
     }
 
     private List<Timed<Plan.Act>> wished(Observation.Planned planned, Moment now) {
         return planned.wishes().stream()
                 .map(act -> new Timed<>(act, now, now, wantedSince(act, now)))
                 .toList();
+    }
+
+    private Call.@Nullable PutBack putBackAfter(Observation seen) {
+        return switch (seen) {
+            case Observation.PutBackOrdered order -> order.call();
+            case Observation.Recorded(History.Entry entry)
+            when entry.result() != Result.RUNNING && entry.call().equals(putBack) -> null;
+            default -> putBack;
+        };
     }
 }

@@ -37,7 +37,7 @@ public record World(
                 History.EMPTY,
                 new Engine(null, now, ""),
                 memory,
-                Timers.start(now));
+                Timers.start(now, memory));
     }
 
     /** {@return the world after something has happened} This is the only place where a timer starts. */

@@ -1,20 +1,23 @@
-package dev.holdfast.swarm.once;
+package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.MemoryFiles;
-import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.probe.ManagerProbe;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.ManagerFindings;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Partition;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Settings;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashSet;
@@ -24,13 +27,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** On manager a, which keeps its leader. Manager b is the one that may force. */
-class PartitionTieBreakerTest {
+/** On manager m1, which keeps its leader. Manager m2 is the one that may force. */
+class PartitionTest {
     private static final Witness GATEWAY = new Witness.Gateway();
     private static final Witness SWITCH = new Witness.Host(InetAddress.ofLiteral("10.0.0.9"));
 
-    private final FakeClock clock = new FakeClock();
-    private final StateFolder folder = new MemoryFiles();
     private final Set<Witness> answering = new HashSet<>(Set.of(GATEWAY, SWITCH));
     private List<Witness> witnesses = List.of(GATEWAY);
     private HealMode mode = HealMode.GUARDED;
@@ -40,74 +41,63 @@ class PartitionTieBreakerTest {
     private boolean engineRuns = true;
     private boolean isManager = true;
     private String cluster = "c1";
-    private PartitionTieBreaker tieBreaker = start();
-
-    /** One that never finds a rival. */
-    static PartitionTieBreaker idle(StateFolder folder) {
-        return new PartitionTieBreaker(
-                () -> null,
-                (witness, _) -> new Witness.Answer(witness, Witness.Outcome.ANSWERED, ""),
-                _ -> true,
-                folder,
-                new FakeClock());
-    }
-
-    private PartitionTieBreaker start() {
-        return new PartitionTieBreaker(
-                this::view,
-                (witness, _) -> new Witness.Answer(
-                        witness, answering.contains(witness) ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT, ""),
-                new ManagerProbe() {
-                    @Override
-                    public boolean answers(Endpoint manager) {
-                        return manager.host().equals("c") || (manager.host().equals("b") && portOpen);
-                    }
-
-                    @Override
-                    public Reach ask(Endpoint manager) {
-                        return answers(manager) ? Reach.ANSWERS : hostAnswers ? Reach.HIDDEN : Reach.SILENT;
-                    }
-                },
-                folder,
-                clock);
-    }
-
-    private PartitionTieBreaker.View view() {
-        Duration any = Duration.ofSeconds(30);
-        List<Manager> managers = isManager
-                ? List.of(manager("a", true), manager("b", followsLeader), manager("c", true))
-                : List.of(manager("a", true), manager("c", true));
-        return new PartitionTieBreaker.View(
-                new HealConfig(mode, any, witnesses, any, any, 3, any, any, any, List.of()),
-                !engineRuns
-                        ? null
-                        : new SwarmSnapshot(
-                                SwarmState.HAS_LEADER,
-                                "",
-                                null,
-                                "a",
-                                "10.0.0.1",
-                                managers,
-                                List.of(),
-                                new ClusterFacts(cluster, false, 0, null, 0),
-                                clock.nanos()));
-    }
-
-    private static Manager manager(String name, boolean reached) {
-        return new Manager(
-                name, name, new Endpoint(name, 2377), reached ? "reachable" : "unreachable", name.equals("c"));
-    }
+    private final Scene scene = Nodes.scene(ManagersConfig.MaintenanceMode.ON, 3, ManagersConfig.RejoinMode.AUTO)
+            .sensor(question -> switch (question) {
+                case Question.AskWitness(Witness witness) ->
+                    new Witness.Answer(
+                            witness,
+                            answering.contains(witness) ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT,
+                            "");
+                case Question.Port(Endpoint manager) ->
+                    portOpen || manager.host().equals("10.0.0.3")
+                            ? Reach.ANSWERS
+                            : hostAnswers ? Reach.HIDDEN : Reach.SILENT;
+                default -> null;
+            });
 
     private boolean hasRivalAfter(int seconds) {
+        Settings old = scene.world().settings();
+        scene.tell(new Observation.Configured(
+                Nodes.with(old.swarm(), "heal", Nodes.with(old.heal(), "witnesses", witnesses))
+                        .withMode(mode),
+                old.managers()));
+        SwarmSnapshot seen = new Scene()
+                .leader(Nodes.of("M1 L3 W4 " + (!isManager ? "w2" : followsLeader ? "M2" : "g2")))
+                .world()
+                .engine()
+                .snapshot();
+        scene.engine(
+                engineRuns
+                        ? Nodes.with(seen, "cluster", Nodes.with(Scene.CLUSTER, "id", cluster))
+                        : new SwarmSnapshot(
+                                SwarmState.DOCKER_DOWN,
+                                "",
+                                ConnectionFault.NOT_RUNNING,
+                                "",
+                                "",
+                                List.of(),
+                                List.of(),
+                                null,
+                                0));
         for (int i = 0; i < seconds; i++) {
-            clock.advance(Duration.ofSeconds(1));
-            tieBreaker.check();
+            scene.tick(Duration.ofSeconds(1)).round();
         }
-        return tieBreaker.hasRival();
+        return Partition.hasRival(scene.world());
+    }
+
+    @Test
+    void withARivalTheManagersWarnAndReplaceNobody() {
+        split();
+        assertThat(ManagerFindings.of(scene.master().world())).isEmpty();
+        assertThat(hasRivalAfter(400)).isTrue();
+        assertThat(Nodes.words(scene.plan(Rules.MANAGERS))).isEqualTo("refuse witness-silent");
+        assertThat(ManagerFindings.of(scene.world()))
+                .extracting(Finding::code)
+                .containsExactly(Code.CHANGES_MAY_BE_DROPPED);
     }
 
     private void split() {
-        assertThat(hasRivalAfter(1)).isFalse();
+        assertThat(hasRivalAfter(2)).isFalse();
         answering.remove(GATEWAY);
         portOpen = false;
         followsLeader = false;
@@ -213,7 +203,7 @@ class PartitionTieBreakerTest {
     void aHostThatStartsDuringASplitKnowsItBeforeItsEngineAnswers() {
         split();
         engineRuns = false;
-        tieBreaker = start();
+        scene.restart();
         assertThat(hasRivalAfter(1)).isTrue();
     }
 
@@ -236,9 +226,9 @@ class PartitionTieBreakerTest {
     @Test
     void aRestartForgetsNeitherTheWitnessNorTheRival() {
         split();
-        tieBreaker = start();
+        scene.restart();
         assertThat(hasRivalAfter(9)).isTrue();
-        tieBreaker = start();
+        scene.restart();
         assertThat(hasRivalAfter(0)).isTrue();
         assertThat(hasRivalAfter(600)).isTrue();
     }
