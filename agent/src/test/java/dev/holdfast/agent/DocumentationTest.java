@@ -162,7 +162,7 @@ class DocumentationTest {
     @MethodSource("commandLines")
     void everyCommandLineInTheDocumentsIsUnderstood(String line, @TempDir Path folder) {
         List<String> words = new ArrayList<>(List.of(line.split("\\s+", -1)));
-        if (Stream.of("status", "heal", "handover", "reload").anyMatch(line::startsWith)) {
+        if (Stream.of("status", "heal", "handover", "dropped", "reload").anyMatch(line::startsWith)) {
             words.addAll(List.of("--run-dir", folder.toString()));
         }
         if (Stream.of("init", "join", "token", "sign", "forget", "address").anyMatch(line::startsWith)) {

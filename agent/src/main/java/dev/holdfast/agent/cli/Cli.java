@@ -90,6 +90,7 @@ public final class Cli {
         commands.put("test", new TestCommand(output));
         commands.put("whatif", new WhatIfCommand(output));
         commands.put("handover", new HandoverCommand(output));
+        commands.put("dropped", new DroppedCommand(output));
         commands.put("forget", new ForgetCommand(output));
         commands.put("address allow", new AddressCommand(output, true));
         commands.put("address remove", new AddressCommand(output, false));

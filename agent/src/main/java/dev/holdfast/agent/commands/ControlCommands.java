@@ -64,6 +64,7 @@ public final class ControlCommands {
             Supplier<ReloadResult> reload) {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
+        commands.putAll(new DroppedHandler(swarm::healer).handlers());
         commands.put("status", _ -> required(views.own()));
         commands.put("status-all", _ -> required(views.all()));
         commands.put(

@@ -26,7 +26,7 @@ public final class DroppedChanges {
     /** An order that has not been carried out by then must not run later. */
     private static final Duration WITHIN = Duration.ofSeconds(90);
 
-    /** @param failure why it is not back; null if it is */
+    /** Why a change is not back; null if it is. */
     public record Outcome(DroppedChange change, @Nullable String failure) {}
 
     private final Ports ports;

@@ -140,7 +140,9 @@ public final class KeptSpecs {
                     }
                     return book().dropped().values().stream()
                             .map(Change::what)
-                            .sorted(Comparator.comparing(KeptSpecs::rank).thenComparing(DroppedChange::name))
+                            .sorted(Comparator.comparingInt(KeptSpecs::rank)
+                                    .thenComparing(DroppedChange::kind)
+                                    .thenComparing(DroppedChange::name))
                             .toList();
                 });
     }
@@ -148,9 +150,9 @@ public final class KeptSpecs {
     /** A removed service frees its ports for the others. What services use is removed last. */
     private static int rank(DroppedChange change) {
         if (change.how() != How.REMOVED) {
-            return change.kind().ordinal();
+            return 0;
         }
-        return change.kind() == DroppedChange.Kind.SERVICE ? -1 : Integer.MAX_VALUE;
+        return change.kind() == DroppedChange.Kind.SERVICE ? -1 : 1;
     }
 
     private void keep(Book next) {

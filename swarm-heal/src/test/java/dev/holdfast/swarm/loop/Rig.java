@@ -126,7 +126,7 @@ public final class Rig implements HealListener, Threads {
                 threads);
     }
 
-    private <T> T fake(Class<T> port) {
+    public <T> T fake(Class<T> port) {
         Map<Class<?>, Object> nothing = Map.of(
                 ApiReply.class,
                 new ApiReply.NotAsked<>(),

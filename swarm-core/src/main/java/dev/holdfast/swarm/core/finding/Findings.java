@@ -19,6 +19,7 @@ public final class Findings {
         all.addAll(ServiceFindings.of(world));
         all.addAll(DataFindings.of(world));
         all.addAll(ForceFindings.of(world));
+        all.addAll(ManagerFindings.of(world));
         return all;
     }
 }

@@ -47,7 +47,7 @@ public record Absence(
     /** Events tell of changes sooner. */
     private static final Duration QUIET = Duration.ofMinutes(5);
 
-    /** @param epoch the highest that was known at the time */
+    /** A lost manager, and the highest epoch that was known then. */
     public record Lost(String id, String host, Instant since, long epoch) {}
 
     private record Force(Lost by, Instant at) {}

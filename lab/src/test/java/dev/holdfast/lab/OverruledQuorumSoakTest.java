@@ -1,0 +1,123 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** One manager has the witness and forces, while the two others keep their quorum and change all kinds of things. */
+@EndToEnd
+@Tag("soak")
+@Tag("swarm-matrix")
+class OverruledQuorumSoakTest {
+    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final String PASSWORD = "PASSWORD=not-for-the-status";
+    private static final String KEPT = "state/kept-specs.json";
+
+    @Test
+    void whatDockerDropsIsNamedOnEveryHostAndPutBack(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a living quorum is overruled, and its changes are put back", lab, SwarmTrial.Setup.of(3), trial -> {
+                    Dockerd forcing = trial.manager(1);
+                    Dockerd keeper = trial.manager(2);
+                    AgentProcess agent = trial.agent(keeper);
+                    Swarm.createService(keeper, "changed", 0);
+                    Swarm.createService(keeper, "removed", 0);
+                    Await.until(
+                            "the witness to be heard",
+                            SOON,
+                            () -> keeper.host().read("state/memory.json").contains("gateway"));
+                    List<Dockerd> majority = trial.managersBut(List.of(forcing));
+                    trial.cluster()
+                            .network()
+                            .split(List.of(
+                                    List.of(forcing.host(), trial.cluster().gateway()), SwarmCluster.hosts(majority)));
+                    change(SwarmCluster.awaitLeader(majority, SwarmTrial.RAFT), keeper);
+                    awaitStatus(agent, "changes made here may be dropped");
+                    Await.until("the force", SwarmTrial.RAFT, () -> forcing.forceCalls() == 1);
+                    Swarm.createConfig(SwarmCluster.awaitLeader(List.of(forcing), SwarmTrial.RAFT), "elsewhere", "1");
+                    agent.restart();
+
+                    trial.cluster().network().mend();
+                    trial.cluster().awaitWhole(SwarmTrial.REUNION);
+                    for (Dockerd engine : trial.managers()) {
+                        awaitStatus(
+                                trial.agent(engine),
+                                "A living quorum was overruled",
+                                "secret key (created)",
+                                "service removed (removed)",
+                                "holdfast dropped --put-back");
+                    }
+                    agent.restart();
+                    assertThat(agent.command("dropped").lines())
+                            .containsExactly(
+                                    "service removed (removed)",
+                                    "secret key (created)",
+                                    "config site (created)",
+                                    "network back (created)",
+                                    "node " + keeper.host().name() + " (changed)",
+                                    "service changed (changed)",
+                                    "service created (created)");
+                    assertThat(Files.getPosixFilePermissions(
+                                    keeper.host().folder().resolve(KEPT)))
+                            .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+                    assertThat(agent.tryCommand("dropped", "--put-back", "created")
+                                    .toString())
+                            .contains("create secret key");
+
+                    Swarm.createSecret(keeper, "key", "1234");
+                    assertThat(agent.tryCommand(SOON, "dropped", "--put-back").toString())
+                            .contains("service created (created): done");
+                    assertThat(Swarm.services(keeper)).doesNotContain("removed");
+                    assertThat(keeper.get("/services/changed").path("Spec").toString())
+                            .contains(PASSWORD);
+                    assertThat(keeper.get("/nodes").toString()).contains("\"disk\":\"ssd\"");
+                    Await.until(
+                            "the new service to run",
+                            SOON,
+                            () -> keeper.docker("service", "ls", "--filter=name=created")
+                                    .contains("1/1"));
+                    for (Dockerd engine : trial.managers()) {
+                        AgentProcess each = trial.agent(engine);
+                        Await.until(
+                                "the notice and the specs to be gone",
+                                SOON,
+                                () -> !each.status().toString().contains("overruled")
+                                        && !Files.exists(engine.host().folder().resolve(KEPT)));
+                        assertThat(each.log()
+                                        + engine.host().read("state/memory.json")
+                                        + engine.host().read("state/heal-journal.jsonl"))
+                                .doesNotContain(PASSWORD);
+                    }
+                    assertThat(agent.command("dropped", "--dismiss")).contains("Dismissed");
+                });
+    }
+
+    private static void change(Dockerd leader, Dockerd labelled) {
+        Swarm.createSecret(leader, "key", "1234");
+        Swarm.createConfig(leader, "site", "listen 80");
+        Swarm.createNetwork(leader, "back");
+        Swarm.createService(
+                leader,
+                "created",
+                List.of("--secret=key", "--config=site", "--network=back", "--endpoint-mode=dnsrr"),
+                "sleep",
+                "10000");
+        leader.docker("service", "update", "--detach", "--no-resolve-image", "--env-add=" + PASSWORD, "changed");
+        leader.docker("service", "rm", "removed");
+        leader.docker("node", "update", "--label-add=disk=ssd", labelled.host().name());
+    }
+
+    private static void awaitStatus(AgentProcess agent, String... texts) {
+        Await.until(
+                agent.host() + " to say " + List.of(texts),
+                SOON,
+                () -> Stream.of(texts).allMatch(agent.status().toString()::contains));
+        assertThat(agent.status().toString()).doesNotContain(PASSWORD);
+    }
+}
