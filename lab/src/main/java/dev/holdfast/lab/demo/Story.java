@@ -345,9 +345,23 @@ final class Story {
                         + (kept ? "services and secret are still there." : "a service or the secret is gone."));
         boolean held = leader.forceCalls() == 0;
         check(held, "The host that was cut off itself did not touch its Swarm.");
-        awaitAnswers(client, second);
+        Await.until(
+                "the page of " + second,
+                SOON,
+                () -> WebPages.read(second, second, WebPages.NAME).equals(second.name()));
         timeline.event("\"web\" runs on " + name(second) + " again after "
-                + Duration.between(gone, Instant.now()).toSeconds() + " s, and " + VIP + " is back there");
+                + Duration.between(gone, Instant.now()).toSeconds() + " s");
+        timeline.note("A host whose ports were silent must answer for half a minute before it gets the address back.");
+        Await.until("answers of " + second, RAFT, () -> client.answering().equals(Optional.of(second.name())));
+        timeline.event(VIP + " is back on " + name(second));
+        // Any earlier return would save the data by luck.
+        Await.until(
+                "Redis to wait for its host",
+                RAFT,
+                () -> survivor.docker("service", "ps", "--format={{.CurrentState}}", "redis")
+                        .contains("Pending"));
+        timeline.event("Swarm would start Redis empty now. Holdfast has pinned it to " + name(first)
+                + ", so it waits for its data");
     }
 
     private void comeBack(Host first, Host second) {

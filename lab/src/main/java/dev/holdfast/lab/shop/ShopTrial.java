@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 
 /** One event in a shop on three managers, with a client on each side. It is judged by the clients, the volumes and the engines' logs. */
@@ -30,6 +31,10 @@ public final class ShopTrial {
     private static final Duration SETTLE = Duration.ofSeconds(15);
     /** {@code RestartSec} of the unit. */
     private static final Duration AGENT_RESTART = Duration.ofSeconds(1);
+
+    /** Setting up keeps a processor busy. More at once would starve the trials that run. */
+    private static final Semaphore SETTING_UP =
+            new Semaphore(Runtime.getRuntime().availableProcessors(), true);
 
     private static final String SECRET = "payment-key";
     private static final String CHANGE = "SEASON=winter";
@@ -62,7 +67,7 @@ public final class ShopTrial {
     private final Map<Store, Orders.Count> lostMeanwhile = new EnumMap<>(Store.class);
 
     private final List<String> failures = new ArrayList<>();
-    private final Instant begun;
+    private Instant begun = Instant.MAX;
     private Instant mended = Instant.MAX;
     private Optional<Duration> healed = Optional.empty();
 
@@ -94,8 +99,15 @@ public final class ShopTrial {
         Stream.of(Store.values()).forEach(store -> orders.put(store, new Orders(store, List.of(near, far))));
         orders.values().forEach(lab::closeWithLab);
         awaitServed();
-        pass(SETTLE);
-        begun = Instant.now();
+    }
+
+    private static ShopTrial setUp(Lab lab, Setup setup) {
+        SETTING_UP.acquireUninterruptibly();
+        try {
+            return new ShopTrial(lab, setup);
+        } finally {
+            SETTING_UP.release();
+        }
     }
 
     /**
@@ -104,7 +116,8 @@ public final class ShopTrial {
      * @throws LabException if the shop cannot be set up
      */
     public static ShopResult run(Lab lab, Setup setup) {
-        ShopTrial trial = new ShopTrial(lab, setup);
+        ShopTrial trial = setUp(lab, setup);
+        pass(SETTLE);
         trial.expect(trial::happen);
         trial.expect(trial::recover);
         return trial.judge();
@@ -120,6 +133,7 @@ public final class ShopTrial {
     }
 
     private void happen() {
+        begun = Instant.now();
         note("the event begins; the survivor is %s, redis is on %s, postgres on %s"
                 .formatted(
                         survivor.host(),
