@@ -23,8 +23,15 @@ class DataTest {
             create(trial, trial.manager(2), List.of("db", "tied", "cache"));
             awaitStatus(agent, ADVICE);
             awaitStatus(agent, "==m2 tied");
-            assertThat(agent.command("whatif", "--lose", "m2")).contains(ADVICE);
-            assertThat(agent.tryCommand("doctor").out()).contains(ADVICE);
+            String forecast = agent.tryCommand("whatif", "--lose", "m2").out();
+            String doctor = agent.tryCommand("doctor").out();
+            String init = survivor.host()
+                    .exec(
+                            "sh",
+                            "-c",
+                            "DOCKER_HOST=$0 $1/bin/holdfast init --yes --vip 10.77.0.109 --output - 2>&1; true",
+                            survivor.url(),
+                            System.getProperty("holdfast.home"));
             survivor.docker(
                     "service", "update", "-d", "--no-resolve-image", "--constraint-add", "node.hostname==m2", "tied");
             Await.until(
@@ -62,6 +69,8 @@ class DataTest {
 
             survivor.docker("node", "update", "--availability", "drain", "m2");
             awaitStatus(agent, "The old volume is on m2");
+            assertThat(List.of(init, doctor, forecast))
+                    .allSatisfy(text -> assertThat(text).contains("constraints: [node.hostname==m2]"));
         });
     }
 

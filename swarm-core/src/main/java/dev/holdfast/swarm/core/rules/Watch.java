@@ -40,9 +40,7 @@ public final class Watch {
         needs.add(new Need(new Question.Poll(), pollInterval(world)));
         needs.add(new Need(new Question.Disk(), canWrite ? SERVICES : QUIET));
         if (!world.nodeId().isEmpty()) {
-            needs.add(new Need(
-                    new Question.Containers(),
-                    world.value(new Question.Containers()).isPresent() ? SELDOM : QUIET));
+            needs.add(new Need(new Question.Containers(), containersInterval(world)));
         }
         if (world.engine().is(SwarmState.HAS_LEADER)) {
             needs.add(new Need(new Question.Services(), SERVICES));
@@ -52,6 +50,15 @@ public final class Watch {
         needs.addAll(world.memory().absence().needs(world));
         needs.addAll(world.timers().partition().needs(world));
         return needs;
+    }
+
+    /** The engine lists a container for some seconds after it has told of its end. */
+    private static Duration containersInterval(World world) {
+        if (world.answers()
+                .hasChangedSince(new Question.Containers(), world.now().minus(QUIET))) {
+            return ALERT;
+        }
+        return world.value(new Question.Containers()).isPresent() ? SELDOM : QUIET;
     }
 
     /** No event tells that the leader is lost. But the other agents do, by their reports or by their silence. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Call;
@@ -168,6 +169,15 @@ class DataCheckTest {
         shop.runsOn("m1").look().scene.fact(new Question.Containers(), new ApiReply.Ok<>(List.of()));
         shop.runsOn("").look();
         assertThat(Shop.text(admit(new Plan.Act(new Call.StartService("db"), Reason.STOPPED_BY_FORCE, ""))))
+                .startsWith(plan);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, refuse docker stop t0", "false, join"})
+    void noNodeJoinsBesideAnOldWriter(boolean data, String plan) {
+        shop.data = data;
+        shop.runsOn("m1").look().scene.engine(SwarmState.INACTIVE);
+        assertThat(Shop.text(admit(new Plan.Act(new Call.Join(null, null, null, List.of()), Reason.REJOINING, ""))))
                 .startsWith(plan);
     }
 }

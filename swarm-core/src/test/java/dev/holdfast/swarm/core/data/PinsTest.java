@@ -208,4 +208,12 @@ class PinsTest {
         assertThat(shop.plan(Rules.PIN)).isEqualTo("pin db on host1");
         assertThat(shop.pin().plan(Rules.PIN)).isEmpty();
     }
+
+    @Test
+    void theContainersAreListedAgainSoonAfterAnEvent() {
+        Scene scene = shop.scene.tell(new Observation.Changed(
+                Question.Change.CONTAINER, shop.scene.world().now()));
+        assertThat(scene.pass(4).round().needs()).containsEntry(new Question.Containers().key(), Duration.ofSeconds(2));
+        assertThat(scene.pass(4).round().needs()).containsEntry(new Question.Containers().key(), Duration.ofMinutes(1));
+    }
 }
