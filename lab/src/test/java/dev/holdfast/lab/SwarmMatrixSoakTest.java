@@ -257,7 +257,7 @@ class SwarmMatrixSoakTest {
                     Await.until(
                             "m1 to finish healing",
                             SwarmTrial.RAFT,
-                            () -> first.host().read("state/lineage.json").matches("(?s).*\"epoch\" ?: ?1.*"));
+                            () -> first.host().read("state/memory.json").matches("(?s).*\"epoch\" ?: ?1.*"));
                     first.docker(
                             "node",
                             "update",

@@ -10,7 +10,10 @@ public final class FakeClock implements HealClock {
     /** Near the end of the range, so that every test crosses the overflow sooner or later. */
     private long nanos = Long.MAX_VALUE - Duration.ofSeconds(7).toNanos();
 
-    private Instant wall = Instant.parse("2026-03-01T12:00:00Z");
+    /** What other threads do meanwhile. */
+public Runnable whileAsleep = () -> {};
+
+private Instant wall = Instant.parse("2026-03-01T12:00:00Z");
 
     @Override
     public synchronized long nanos() {
@@ -24,7 +27,7 @@ public final class FakeClock implements HealClock {
 
     @Override
     public void sleep(long howLong) {
-        advance(Duration.ofNanos(howLong));
+        advance(Duration.ofNanos(howLong)); whileAsleep.run();
     }
 
     /** Lets time pass. */

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.loop;
 
+import java.util.ArrayList;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.Conditions;
 import dev.holdfast.swarm.core.force.Evidence;
@@ -122,7 +123,9 @@ public final class Orders {
         senses.ask(new Question.Poll());
         World now = world.get().after(new Observation.Ordered(Order.HEAL));
         Plan plan = decide(now);
-        return new Preview(now, plan, plan instanceof Plan.Act ? Conditions.overruled(now) : List.of());
+        List<Plan> overruled = new ArrayList<>(Conditions.overruled(now));
+if (Gate.onlyObserves(Action.FORCE, now)) { overruled.add(new Plan.Refuse(Reason.POLICY_OBSERVE, "")); }
+return new Preview(now, plan, plan instanceof Plan.Act ? overruled : List.of());
     }
 
     private Outcome carryOut() {

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.loop;
 
+import dev.holdfast.swarm.core.whatif.Forecasts;
 import dev.holdfast.swarm.core.address.AddressPolicy;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
@@ -178,7 +179,8 @@ public final class Reconciler {
             // The force.
             case PeerRequest.Promise promise -> voting.promise(from, promise);
             case PeerRequest.Release release -> voting.release(from, release);
-            case PeerRequest.Heal _ -> orders.askedToHeal(from);
+            case PeerRequest.WhatIf question -> Forecasts.of(world.get(), question, gate);
+case PeerRequest.Heal _ -> orders.askedToHeal(from);
 
             // The services.
             case PeerRequest.CheckServices _, PeerRequest.TasksEnd _ -> {

@@ -92,11 +92,7 @@ public final class Conditions {
     public static List<Plan> overruled(World world) {
         List<Plan> overruled = new ArrayList<>(
                 objections(world, OverridableCondition.class::isInstance).toList());
-        switch (world.settings().heal().mode()) {
-            case OBSERVE -> overruled.add(new Plan.Refuse(Reason.POLICY_OBSERVE, ""));
-            case QUORUM -> overruled.add(new Plan.Refuse(Reason.POLICY_QUORUM, ""));
-            case GUARDED, EAGER -> {}
-        }
+        if (world.settings().heal().mode() == HealMode.QUORUM) { overruled.add(new Plan.Refuse(Reason.POLICY_QUORUM, "")); }
         return List.copyOf(overruled);
     }
 
@@ -128,8 +124,7 @@ public final class Conditions {
         return new Plan.Act(
                 new Call.Force(
                         new ForceRequest(address, port, world.cluster()), before, tasks, DataCheck.pinsForForce(world)),
-                reason,
-                evidence);
+                reason, evidence + "; advertising " + address.getHostAddress());
     }
 
     /** Describes the evidence for a force. */

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.peer;
 
+import org.jspecify.annotations.Nullable;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import java.util.List;
 import java.util.Set;
@@ -137,4 +138,12 @@ public sealed interface PeerRequest {
      * @param members the checksum of {@link MemberList#version()}
      */
     record Vote(String members, Promise promise) implements PeerRequest {}
+
+/**
+ * Asks what healing would do there: answered with {@link PeerReply.Forecast}. Changes nothing.
+ *
+ * @param master whether that host would hold a virtual address
+ * @param askedBy the MASTER that would ask it to heal; null if none would
+ */
+record WhatIf(Loss loss, boolean master, @Nullable String askedBy) implements PeerRequest {}
 }

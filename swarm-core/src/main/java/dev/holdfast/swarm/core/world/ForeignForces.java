@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -17,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class ForeignForces {
     private static final Duration CLOCKS_DIFFER = Duration.ofHours(1);
 
-    private ForeignForces() {}
+    private static final Duration FORCE_SHOWS_WITHIN = Duration.ofMinutes(2);
+
+private ForeignForces() {}
 
     /** {@return the last one that this agent has seen or heard of} */
     static @Nullable ForeignForce latest(Timed<Engine.Reading> poll, World world) {
@@ -50,18 +53,17 @@ final class ForeignForces {
         boolean afterBreak = poll.since().equals(poll.seen());
         // A node that is ready may just have been demoted and promoted again.
         return others.stream().anyMatch(node -> node.isManagerByRole() && (afterBreak || !node.isReady()))
-                || (world.timers().waiting().lost() && others.stream().noneMatch(SwarmNode::isReady));
+                || (wasLongWithoutLeader(world) && others.stream().noneMatch(SwarmNode::isReady));
     }
 
-    private static boolean mayBeOwn(World world) {
-        Votes.Promises promises = world.timers().votes().promises();
-        return promises.readable()
-                ? promises.epochOf(world.nodeId())
-                        > world.memory().copy().version().epoch()
-                : world.history().intent(world.now()) == Action.FORCE;
-    }
+    /** A leader that is demoted leaves the Swarm without one too, but only for an election. */
+private static boolean wasLongWithoutLeader(World world) { Waiting waiting = world.timers().waiting(); return waiting.lost() && !waiting.since().isWithin(Waiting.SAME_LOSS, world.now()); }
 
-    /** {@return whether this agent might have made that force itself} Otherwise the real Swarm may live on elsewhere. */
+private static boolean mayBeOwn(World world) {
+return world.timers().votes().promises().epochOf(world.nodeId()) > world.memory().copy().version().epoch()
+|| world.history().entries().stream().anyMatch(entry -> entry.act().action() == Action.FORCE && entry.result() != Result.CANCELLED && entry.ended().isWithin(FORCE_SHOWS_WITHIN, world.now())); }
+
+/** {@return whether this agent might have made that force itself} Otherwise the real Swarm may live on elsewhere. */
     static boolean isSound(SwarmSnapshot seen, World world) {
         Waiting waiting = world.timers().waiting();
         return waiting.lost()

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.peer.Loss;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -129,4 +130,7 @@ public record World(
     public List<AgentReport> agents(Duration age) {
         return hosts.heardWithin(age, now).stream().filter(this::isSameCluster).toList();
     }
+
+/** {@return this world as it would go on if that were lost now, and the quorum with it} */
+public Rehearsal without(Loss loss) { return Rehearsal.begin(this, loss); }
 }
