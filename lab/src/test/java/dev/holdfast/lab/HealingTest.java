@@ -163,4 +163,29 @@ class HealingTest {
         Swarm.createService(second, "still-works", 1);
         Await.untilEqual("c's services", RAFT, () -> Swarm.services(third), List.of("still-works"));
     }
+
+    @Test
+    @Tag("soak")
+    void aWorkerAsMasterHasTheManagerThatIsLeftHeal(Lab lab) {
+        lab.gateway();
+        List<Dockerd> engines = engines(lab, lab.host("a"), lab.host("b"), lab.host("w"));
+        Dockerd left = engines.get(1);
+        Swarm.ofManagers(engines.subList(0, 2));
+        Swarm.join(left, engines.getLast(), "worker");
+        AgentProcess worker = agent(engines.getLast(), 200, "");
+        agent(engines.getFirst(), 150, "");
+        agent(left, 100, "");
+        lab.awaitSoleHolder(engines.getLast().host(), Router.VIP, SOON);
+        Await.until(
+                "the forecast",
+                RAFT,
+                () -> worker.tryCommand("whatif", "--lose", "a").out().contains("b heals it"));
+        assertThat(worker.command("whatif", "--lose", "a,gateway")).contains("b does not heal it", "witness-silent");
+
+        engines.getFirst().host().link().cut();
+        Await.until("b to lead", RAFT.multipliedBy(2), () -> Swarm.leads(left));
+        assertThat(engines.stream().map(Dockerd::forceCalls).map(Number::intValue))
+                .containsExactly(0, 1, 0);
+        assertThat(engines.getLast().host().holds(Router.VIP)).isTrue();
+    }
 }

@@ -114,4 +114,39 @@ class OperatorTest {
         agentB.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
         lab.awaitSoleHolder(b, Router.VIP, SOON);
     }
+
+    @Test
+    @Tag("soak")
+    void aForceByHandIsNoticedAlsoByTheHostThatReturns(Lab lab) {
+        lab.gateway();
+        Host a = lab.host("a");
+        Host b = lab.host("b");
+        List<Dockerd> engines = twoManagers(lab, a, b);
+        List<AgentProcess> agents = List.of(agent(engines.getFirst(), 200, ""), agent(engines.getLast(), 100, ""));
+        agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", SOON));
+        agents.getLast().command("heal", "observe");
+
+        a.link().cut();
+        agents.getLast().awaitSwarmState("NO_LEADER", RAFT);
+        Await.until(
+                "b only to watch",
+                RAFT,
+                () -> agents.getLast().command("heal", "status").contains("would force"));
+        engines.getLast().docker("swarm", "init", "--force-new-cluster", "--advertise-addr", b.address());
+        Await.untilEqual(
+                "b's epoch",
+                RAFT,
+                () -> agents.getLast().status().at("/swarm/lineage/epoch").asInt(),
+                1);
+
+        a.link().mend();
+        for (AgentProcess agent : agents) {
+            Await.until(
+                    "the finding",
+                    RAFT,
+                    () -> agent.status().findValuesAsText("code").contains("forced-by-others"));
+            assertThat(agent.command("heal", "status")).contains("somebody else");
+        }
+        assertThat(engines.getFirst().forceCalls()).isZero();
+    }
 }

@@ -95,7 +95,10 @@ class WhatIfOnHostsTest {
                     .forEach(engine -> Await.until(
                             "the witnesses to be asked",
                             SOON,
-                            () -> trial.agent(engine).status().has("healing")));
+                            () -> !trial.agent(engine)
+                                    .status()
+                                    .at("/swarm/witnesses")
+                                    .isEmpty()));
             List<Host> lost =
                     some(SwarmCluster.hosts(trial.managers()), seed % 3 == 0 ? 1 : 2, new Random(seed * 7919L));
             if (seed % 3 == 2) {

@@ -11,9 +11,9 @@ public final class FakeClock implements HealClock {
     private long nanos = Long.MAX_VALUE - Duration.ofSeconds(7).toNanos();
 
     /** What other threads do meanwhile. */
-public Runnable whileAsleep = () -> {};
+    public Runnable whileAsleep = () -> {};
 
-private Instant wall = Instant.parse("2026-03-01T12:00:00Z");
+    private Instant wall = Instant.parse("2026-03-01T12:00:00Z");
 
     @Override
     public synchronized long nanos() {
@@ -27,7 +27,8 @@ private Instant wall = Instant.parse("2026-03-01T12:00:00Z");
 
     @Override
     public void sleep(long howLong) {
-        advance(Duration.ofNanos(howLong)); whileAsleep.run();
+        advance(Duration.ofNanos(howLong));
+        whileAsleep.run();
     }
 
     /** Lets time pass. */

@@ -1,18 +1,19 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.commands.HealNow;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
 /** {@code holdfast heal now}: shows what it would do, and does it after the user confirms. */
 record HealNowCommand(Output output) implements Subcommand {
     private static final Duration PREVIEW_TIMEOUT = Duration.ofSeconds(100);
-    /** Forcing the new cluster may take a minute. Waiting for this node to lead may take another. */
-    private static final Duration HEAL_TIMEOUT = Duration.ofSeconds(260);
+    /** The wait for the slot, the force, the election and the network may each take over a minute. */
+    private static final Duration HEAL_TIMEOUT = Duration.ofMinutes(6);
 
     @Override
     public CommandSpec spec() {
@@ -27,19 +28,18 @@ record HealNowCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         Path runDir = CommonOptions.runDir(parsed);
-        JsonNode preview = new ControlClient(runDir, PREVIEW_TIMEOUT).ask("heal-preview", JsonNode.class);
+        HealNow.Preview preview = new ControlClient(runDir, PREVIEW_TIMEOUT).ask("heal-preview", HealNow.Preview.class);
         output.text(preview(preview));
         output.out().flush();
-        if (!preview.path("wouldForce").asBoolean()) {
-            return output.failed(
-                    "nothing was done: " + preview.path("explanation").asText());
+        if (!preview.wouldForce()) {
+            return output.failed("nothing was done: " + preview.explanation());
         }
         if (!parsed.hasMatchedOption("--yes") && !userConfirms()) {
             return output.failed("nothing was done: answer yes at a terminal, or use --yes");
         }
-        JsonNode outcome = new ControlClient(runDir, HEAL_TIMEOUT).ask("heal-now", JsonNode.class);
+        HealNow.Outcome outcome = new ControlClient(runDir, HEAL_TIMEOUT).ask("heal-now", HealNow.Outcome.class);
         String text = outcome(outcome);
-        if (!outcome.path("result").asText().equals("success")) {
+        if (!outcome.networkWorks()) {
             return output.failed(text);
         }
         output.out().println(text);
@@ -57,61 +57,59 @@ record HealNowCommand(Output output) implements Subcommand {
     }
 
     /** What {@code heal now} would do, shown before the user confirms. */
-    private static String preview(JsonNode preview) {
+    private static String preview(HealNow.Preview preview) {
         StringBuilder text = new StringBuilder();
         text.append("Swarm: ")
-                .append(preview.path("state").asText("not checked yet"))
+                .append(Objects.toString(preview.state(), "not checked yet"))
                 .append(": ")
-                .append(preview.path("detail").asText())
+                .append(preview.detail())
                 .append('\n');
-        for (JsonNode manager : preview.path("managers")) {
+        for (HealNow.Other manager : preview.managers()) {
             text.append("Manager ")
-                    .append(manager.path("name").asText())
+                    .append(manager.name())
                     .append(": ")
                     .append(
-                            switch (manager.path("answer").asText()) {
-                                case "answers" -> "answers";
-                                case "silent" -> "does not answer";
-                                default -> "could not be asked";
+                            switch (manager.answer()) {
+                                case ANSWERS -> "answers";
+                                case SILENT -> "does not answer";
+                                case NOT_ASKED -> "could not be asked";
                             })
                     .append('\n');
         }
-        for (JsonNode overruled : preview.path("overruled")) {
+        for (HealNow.Overruled overruled : preview.overruled()) {
             text.append("Condition [")
-                    .append(overruled.path("reason").asText())
+                    .append(overruled.reason())
                     .append("]: ")
-                    .append(overruled.path("text").asText())
+                    .append(overruled.text())
                     .append("; heal now overrides it\n");
         }
-        if (preview.path("wouldForce").asBoolean()) {
+        if (preview.wouldForce()) {
             text.append("\nThis command makes this host the only manager of the Swarm, advertising ")
-                    .append(preview.path("advertise").asText())
+                    .append(preview.advertise())
                     .append(". Services, secrets, configs and networks stay as this host knows them.\n")
                     .append("If a majority of managers still runs where this host can't reach it, all changes that it")
                     .append(" makes from now on will be lost.\n");
         } else {
             text.append("\nThis command can't heal here [")
-                    .append(preview.path("reason").asText())
+                    .append(preview.reason())
                     .append("]: ")
-                    .append(preview.path("explanation").asText())
+                    .append(preview.explanation())
                     .append('\n');
         }
         return text.toString();
     }
     /** What {@code heal now} did, in one line. */
-    private static String outcome(JsonNode outcome) {
-        return switch (outcome.path("result").asText("")) {
-            case "success" ->
-                "healed, this host leads the Swarm (" + outcome.path("detail").asText()
-                        + "). The services restart now; holdfast test shows when they are whole";
-            case "network-dead" ->
-                "this host leads the Swarm, but its overlay network is dead: restart Docker ("
-                        + outcome.path("detail").asText() + ")";
-            case "failure" ->
-                "the force did not help (" + outcome.path("detail").asText() + ")";
-            default ->
-                "nothing was forced: " + outcome.path("explanation").asText() + " ["
-                        + outcome.path("reason").asText() + "]";
+    private static String outcome(HealNow.Outcome outcome) {
+        return switch (outcome.result()) {
+            case SUCCESS ->
+                outcome.networkWorks()
+                        ? "healed, this host leads the Swarm (" + outcome.detail()
+                                + "). The services restart now; holdfast test shows when they are whole"
+                        : "this host leads the Swarm, but its overlay network is dead: restart Docker ("
+                                + outcome.detail() + ")";
+            case FAILURE -> "the force did not help (" + outcome.detail() + ")";
+            case CANCELLED -> "nothing was forced: " + outcome.detail();
+            case RUNNING, UNKNOWN -> "the result is not known; see: holdfast heal status";
         };
     }
 }

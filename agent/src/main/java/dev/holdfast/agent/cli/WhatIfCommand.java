@@ -1,6 +1,5 @@
 package dev.holdfast.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.commands.ControlCommands;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
@@ -31,12 +30,12 @@ record WhatIfCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         String[] lost = parsed.matchedOptionValue("--lose", new String[0]);
-        JsonNode forecast = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(30))
-                .ask("whatif", new ControlCommands.Lose(String.join(",", lost)), JsonNode.class);
+        WhatIf forecast = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(30))
+                .ask("whatif", new ControlCommands.Lose(String.join(",", lost)), WhatIf.class);
         if (parsed.hasMatchedOption("--json")) {
             output.json(forecast);
         } else {
-            output.text(WhatIf.text(forecast));
+            output.text(forecast.text());
         }
         return ExitCode.DONE;
     }

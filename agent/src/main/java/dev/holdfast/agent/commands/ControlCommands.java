@@ -11,17 +11,24 @@ import dev.holdfast.agent.control.ControlServer.Handler;
 import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.heal.SwarmSupervisor;
 import dev.holdfast.agent.peers.Membership;
+import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.agent.views.StatusViews;
 import dev.holdfast.agent.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.whatif.WhatIf;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.docker.DockerPlacements;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +58,8 @@ public final class ControlCommands {
         }
     }
 
+    private static final Duration FORECAST_TIMEOUT = Duration.ofSeconds(5);
+
     private ControlCommands() {}
 
     /** {@return the handlers by command name} */
@@ -72,7 +81,9 @@ public final class ControlCommands {
                 _ -> TestCommandHandler.run(
                         () -> required(views.all()), swarm.healer().orElse(null)));
         commands.put("probe", _ -> probes.measure(required(views.all()), peers.peers()));
-        commands.put("whatif", Handler.of(Lose.class, request -> whatIf(request.lose(), views, config.get(), swarm)));
+        commands.put(
+                "whatif",
+                Handler.of(Lose.class, request -> whatIf(request.lose(), views, config.get(), swarm, peers.peers())));
         commands.put(
                 "handover",
                 Handler.of(
@@ -114,23 +125,33 @@ public final class ControlCommands {
         return status.orElseThrow(() -> new ControlException("the agent's event loop does not answer"));
     }
 
-    private static ObjectNode whatIf(String lost, StatusViews views, HoldfastConfig config, SwarmSupervisor swarm)
+    private static WhatIf whatIf(
+            String lost, StatusViews views, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
             throws ControlException, InterruptedException {
         if (!config.peers().isOn()) {
             throw new ControlException(
                     "a forecast needs the other agents, and this one has no secret; see: holdfast status");
         }
-        Placements placements = swarm.status()
-                                .filter(seen -> seen.round().world().engine().is(SwarmState.HAS_LEADER))
-                                .isPresent()
-                        && swarm.client().map(DockerPlacements::read).orElse(null)
-                                instanceof ApiReply.Ok<Placements>(Placements read)
-                ? read
-                : null;
+        Placements placements =
+                swarm.healer().flatMap(ControlCommands::placements).orElse(null);
+        ClusterReport all = required(views.all());
         try {
-            return WhatIf.forecast(List.of(lost.split(",", -1)), JsonCodec.tree(required(views.all())), placements);
+            return WhatIf.forecast(
+                    List.of(lost.split(",", -1)),
+                    all,
+                    placements,
+                    (agent, request) -> agent.equals(all.agents().getFirst().name())
+                            ? swarm.answer(agent, request)
+                            : peers.ask(agent, request, FORECAST_TIMEOUT));
         } catch (IllegalArgumentException e) {
             throw new ControlException(String.valueOf(e.getMessage()));
         }
+    }
+
+    private static Optional<Placements> placements(Reconciler loop) {
+        return loop.world().engine().is(SwarmState.HAS_LEADER)
+                        && loop.ask(new Question.Services()) instanceof ApiReply.Ok<Workload>(Workload workload)
+                ? loop.world().engine().withLeader().map(seen -> Placements.of(workload, seen.nodes()))
+                : Optional.empty();
     }
 }

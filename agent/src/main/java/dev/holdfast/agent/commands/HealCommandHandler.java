@@ -52,7 +52,7 @@ public final class HealCommandHandler {
                 "heal", _ -> status(),
                 "heal-policy", ControlServer.Handler.of(Policy.class, this::setPolicy),
                 "heal-preview", _ -> HealNow.Preview.of(requireHealer().orders().preview()),
-                "heal-now", _ -> HealNow.Outcome.of(requireHealer().orders().heal()));
+                "heal-now", _ -> HealNow.Outcome.order(requireHealer().orders()));
     }
 
     private HealReport status() throws InterruptedException {

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.Evidence;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.loop.Orders;
@@ -16,7 +17,7 @@ public final class HealNow {
     private HealNow() {}
 
     /** Another manager, and whether it answers. */
-    public record Other(String name, String answer) {}
+    public record Other(String name, Evidence.Answer answer) {}
 
     /** A precaution that the order overrides. */
     public record Overruled(String reason, String text) {}
@@ -45,9 +46,7 @@ public final class HealNow {
                     plan.reasonLabel(),
                     plan.explanation(),
                     world.membership().others().stream()
-                            .map(manager -> new Other(
-                                    manager.displayName(),
-                                    Evidence.answer(manager, world).label()))
+                            .map(manager -> new Other(manager.displayName(), Evidence.answer(manager, world)))
                             .toList(),
                     preview.overruled().stream()
                             .map(one -> new Overruled(one.reasonLabel(), one.explanation()))
@@ -58,18 +57,19 @@ public final class HealNow {
     /**
      * What it did.
      *
-     * @param result null if the engine was not called
+     * @param result {@link Result#CANCELLED} if the engine was not called
      */
-    public record Outcome(@Nullable String result, String detail, String reason, String explanation) {
-        static Outcome of(Orders.Outcome outcome) {
+    public record Outcome(Result result, boolean networkWorks, String detail) {
+        static Outcome order(Orders orders) {
+            Orders.Outcome outcome = orders.heal();
             History.Entry entry = outcome.entry();
-            Plan plan = outcome.plan();
-            if (entry == null) {
-                return new Outcome(null, "", plan.reasonLabel(), plan.explanation());
-            }
-            return entry.wasMade()
-                    ? new Outcome(entry.result().label(), entry.answer(), plan.reasonLabel(), plan.explanation())
-                    : new Outcome(null, "", entry.result().label(), entry.answer());
+            return entry == null
+                    ? new Outcome(
+                            Result.CANCELLED,
+                            false,
+                            outcome.plan().explanation() + " [" + outcome.plan().reasonLabel() + "]")
+                    : new Outcome(
+                            entry.result(), entry.result() == Result.SUCCESS && orders.awaitNetwork(), entry.answer());
         }
     }
 }

@@ -43,6 +43,7 @@ public record PeerRequestRouter(
                     PeerRequest.CheckServices _,
                     PeerRequest.Dismiss _,
                     PeerRequest.TasksEnd _,
+                    PeerRequest.WhatIf _,
                     PeerRequest.Heal _ -> healing.answer(from, request);
             case PeerRequest.Status _,
                     PeerRequest.Probe _,

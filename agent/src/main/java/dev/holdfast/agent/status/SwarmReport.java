@@ -5,6 +5,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
@@ -12,6 +13,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.force.Attempts;
 import dev.holdfast.swarm.core.force.Conditions;
@@ -27,6 +29,7 @@ import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.once.OnceKeeper;
 import java.time.Duration;
@@ -73,6 +76,7 @@ public record SwarmReport(
         @Nullable LastForce lastForce,
         Map<Result, Long> forces,
         Map<String, Long> refusals,
+        List<Asked> witnesses,
         List<Voter> managers,
         List<Node> nodes,
         @Nullable String leader) {
@@ -140,6 +144,16 @@ public record SwarmReport(
     /** What is wrong with this node, and the commands that help. */
     public record Sickness(String reason, String text, List<String> steps) {}
 
+    /** A witness that was asked. Its address is empty if it has none. */
+    public record Asked(String name, String address, boolean answers) {
+        static Asked of(Witness.Answer it) {
+            return new Asked(
+                    it.witness().toString(),
+                    it.address() == null ? "" : it.address().getHostAddress(),
+                    it.outcome() == Witness.Outcome.ANSWERED);
+        }
+    }
+
     /** A condition of the force. */
     public record Requirement(
             boolean holds, String text, @Nullable String objection) {
@@ -162,6 +176,10 @@ public record SwarmReport(
         static Voter of(Manager it) {
             return new Voter(
                     it.id(), it.hostname(), Objects.toString(it.endpoint(), null), it.reachability(), it.leader());
+        }
+
+        public Manager toManager() {
+            return new Manager(id, hostname, Endpoint.parse(endpoint, Endpoint.SWARM_PORT), reachability, leader);
         }
 
         public boolean isReached() {
@@ -245,6 +263,10 @@ public record SwarmReport(
                         .orElse(null),
                 healing.results(Action.FORCE),
                 refusals.keySet().stream().collect(Collectors.toMap(Reason::label, refusals::get)),
+                world.settings().heal().askedWitnesses().stream()
+                        .flatMap(witness -> world.answer(new Question.AskWitness(witness)).stream())
+                        .map(Asked::of)
+                        .toList(),
                 world.managers().stream().map(Voter::of).toList(),
                 seen.map(SwarmSnapshot::nodes).orElse(List.of()).stream()
                         .limit(MAX_NODES)

@@ -1,8 +1,13 @@
 package dev.holdfast.agent.whatif;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.agent.whatif.SharedAddresses.Member;
+import dev.holdfast.agent.config.TrackerKind;
+import dev.holdfast.agent.status.HostReport;
+import dev.holdfast.agent.status.SharedAddresses;
+import dev.holdfast.agent.status.SharedAddresses.Member;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.vrrp.fsm.TimerMath;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.policy.RiseFall;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -22,9 +27,9 @@ import java.util.stream.Stream;
  * @param afterMillis how long the take-over takes at most; 0 if there is none, or if it waits for Docker
  * @param text the same as a sentence
  */
-record AddressForecast(List<String> addresses, List<String> holders, long afterMillis, String text) {
+public record AddressForecast(List<String> addresses, List<String> holders, long afterMillis, String text) {
 
-    static AddressForecast of(SharedAddresses shared, Loss loss, boolean losesQuorum) {
+    static AddressForecast of(SharedAddresses shared, LostNames loss, boolean losesQuorum) {
         List<String> addresses = shared.addresses();
         String subject = shared.text() + ": ";
         if (addresses.stream().allMatch(loss::hasNetworkOf)) {
@@ -35,7 +40,8 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
                 .filter(member -> canHold(member, loss))
                 .toList();
         List<String> masters = eligible.stream()
-                .filter(member -> member.is("MASTER") || loss.hasInterface(member.agent(), member.text("interface")))
+                .filter(member -> member.instance().state() == VrrpState.MASTER
+                        || loss.hasInterface(member.agent(), member.instance().interfaceName()))
                 .map(Member::host)
                 .toList();
         if (masters.size() > 1) {
@@ -45,14 +51,15 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
                     0,
                     subject + String.join(" and ", masters) + " hold it at once, because they can't hear each other.");
         }
-        Optional<String> externalMaster =
-                shared.heardMaster().filter(master -> shared.in("MASTER").isEmpty() && !loss.has(master));
+        Optional<String> externalMaster = shared.heardMaster()
+                .filter(master -> shared.in(VrrpState.MASTER).isEmpty() && !loss.has(master));
         if (externalMaster.isPresent()) {
             return new AddressForecast(
                     addresses, List.of(externalMaster.get()), 0, subject + "stays on " + externalMaster.get() + ".");
         }
-        Optional<Member> master =
-                eligible.stream().filter(member -> member.is("MASTER")).findFirst();
+        Optional<Member> master = eligible.stream()
+                .filter(member -> member.instance().state() == VrrpState.MASTER)
+                .findFirst();
         List<Member> candidates = eligible.stream()
                 .filter(member -> master.isEmpty() || preempts(member, master.get(), loss))
                 .sorted(Comparator.comparingInt(member -> -priority(member, loss)))
@@ -95,55 +102,52 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
     }
 
     /** A BACKUP that already has the higher priority is holding back for a reason, such as a hand-over. */
-    private static boolean preempts(Member backup, Member master, Loss loss) {
-        return backup.instance().path("preempt").asBoolean(true)
+    private static boolean preempts(Member backup, Member master, LostNames loss) {
+        return backup.instance().preempt()
                 && backup.priority() <= master.priority()
                 && priority(backup, loss) > priority(master, loss);
     }
 
-    private static boolean canHold(Member member, Loss loss) {
+    private static boolean canHold(Member member, LostNames loss) {
         return !loss.has(member.host())
-                && (member.is("MASTER") || member.is("BACKUP"))
+                && (member.instance().state() == VrrpState.MASTER
+                        || member.instance().state() == VrrpState.BACKUP)
                 && syncGroup(member).noneMatch(each -> losesInterface(each, loss));
     }
 
     /** Without a leader, {@code track.swarm} ignores a closed port and a drain, so that somebody can heal. */
-    private static boolean recoversWithoutLeader(Member member, Loss loss) {
+    private static boolean recoversWithoutLeader(Member member, LostNames loss) {
         return !loss.has(member.host())
-                && member.instance()
-                        .path("faults")
-                        .valueStream()
-                        .map(JsonNode::asText)
-                        .toList()
-                        .equals(List.of("swarm health"))
-                && member.agent().at("/status/swarm/state").asText().equals("HAS_LEADER")
+                && member.instance().faults().size() == 1
+                && member.instance().trackers().stream()
+                        .anyMatch(tracker -> tracker.fault() && tracker.kind() == TrackerKind.SWARM)
+                && member.agent()
+                        .swarm()
+                        .filter(swarm -> swarm.state() == SwarmState.HAS_LEADER)
+                        .isPresent()
                 && syncGroup(member).noneMatch(each -> losesInterface(each, loss));
     }
 
-    private static boolean losesInterface(Member member, Loss loss) {
-        return (member.instance().path("trackInterface").asBoolean(true)
-                        && loss.hasInterface(member.agent(), member.text("interface")))
+    private static boolean losesInterface(Member member, LostNames loss) {
+        return (member.instance().trackInterface()
+                        && loss.hasInterface(member.agent(), member.instance().interfaceName()))
                 || lostWeights(member, loss).anyMatch(weight -> weight == 0);
     }
 
     /** The member itself, and the other instances of its sync group. */
     private static Stream<Member> syncGroup(Member member) {
-        Set<String> names = new HashSet<>(Set.of(member.text("name")));
-        for (JsonNode group : member.agent().at("/status/groups")) {
-            List<String> members =
-                    group.path("members").valueStream().map(JsonNode::asText).toList();
-            if (members.contains(member.text("name"))) {
-                names.addAll(members);
-            }
-        }
-        return member.agent()
-                .at("/status/instances")
-                .valueStream()
-                .map(instance -> new Member(member.agent(), instance))
-                .filter(each -> names.contains(each.text("name")));
+        Set<String> names = new HashSet<>(Set.of(member.instance().name()));
+        Stream.ofNullable(member.agent().status())
+                .flatMap(host -> host.groups().stream())
+                .map(HostReport.Group::members)
+                .filter(group -> group.contains(member.instance().name()))
+                .forEach(names::addAll);
+        return member.agent().instances().stream()
+                .filter(each -> names.contains(each.name()))
+                .map(each -> new Member(member.agent(), each));
     }
 
-    private static int priority(Member member, Loss loss) {
+    private static int priority(Member member, LostNames loss) {
         return member.priority() == 255
                 ? 255
                 : Math.max(
@@ -153,25 +157,20 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
     }
 
     /** The weights of the tracked interfaces that go down. */
-    private static IntStream lostWeights(Member member, Loss loss) {
-        return member.instance()
-                .path("trackers")
-                .valueStream()
-                .filter(tracker -> tracker.path("kind").asText().equals("interface")
-                        && tracker.path("state").asText().equals("UP")
-                        && loss.hasInterface(
-                                member.agent(), tracker.path("name").asText()))
-                .mapToInt(tracker -> tracker.path("weight").asInt());
+    private static IntStream lostWeights(Member member, LostNames loss) {
+        return member.instance().trackers().stream()
+                .filter(tracker -> tracker.kind() == TrackerKind.INTERFACE
+                        && tracker.state() == RiseFall.State.UP
+                        && loss.hasInterface(member.agent(), tracker.name()))
+                .mapToInt(tracker -> tracker.weight());
     }
 
     /** A BACKUP uses the MASTER's advert interval (RFC 9568 section 6.1). */
     private static long masterDownMillis(Member backup, int priority, SharedAddresses shared) {
-        Member master = shared.in("MASTER").stream().findFirst().orElse(backup);
-        long interval = TimeUnit.MILLISECONDS.toNanos(
-                master.instance().path("advertIntervalMillis").asLong());
-        VrrpVersion version = backup.text("version").equals("2") ? VrrpVersion.V2 : VrrpVersion.V3;
+        Member master = shared.in(VrrpState.MASTER).stream().findFirst().orElse(backup);
+        long interval = TimeUnit.MILLISECONDS.toNanos(master.instance().advertIntervalMillis());
+        VrrpVersion version = backup.instance().version() == 2 ? VrrpVersion.V2 : VrrpVersion.V3;
         return TimeUnit.NANOSECONDS.toMillis(
-                backup.instance().path("downTimerAdverts").asInt(3) * interval
-                        + TimerMath.skewNanos(version, priority, interval));
+                backup.instance().downTimerAdverts() * interval + TimerMath.skewNanos(version, priority, interval));
     }
 }

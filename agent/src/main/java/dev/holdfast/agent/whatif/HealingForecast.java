@@ -1,18 +1,76 @@
 package dev.holdfast.agent.whatif;
 
+import dev.holdfast.agent.text.Layout;
+import dev.holdfast.swarm.core.peer.Loss;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import java.util.Comparator;
+import java.util.function.BiFunction;
 
 /**
  * What healing does after the quorum is lost.
  *
- * @param host the MASTER that decides; empty if no host holds a virtual address
- * @param plan {@link Plan#kind()}, for example {@code force} or {@code refuse}; {@code unknown} if only a manager can tell
+ * @param host the host that decides; empty if no host holds a virtual address
+ * @param plan for example {@code force} or {@code refuse}; {@code unknown} if that host can't tell
  * @param reason the name under which {@code heal status} would show that plan
  * @param afterSeconds from the moment when Docker reports that there is no leader
  * @param text the same as a sentence
  */
-record HealingForecast(String host, String plan, String reason, long afterSeconds, String text) {
+public record HealingForecast(String host, String plan, String reason, long afterSeconds, String text) {
+
+    /** Asks each host that is MASTER after the loss, and the host that it would ask to heal. */
+    static HealingForecast of(Loss loss, BiFunction<String, PeerRequest, PeerReply> agents) {
+        return loss.masters().stream()
+                .sorted()
+                .map(master -> {
+                    PeerReply reply = agents.apply(master, new PeerRequest.WhatIf(loss, true, null));
+                    String asked = reply instanceof PeerReply.Forecast forecast ? forecast.asks() : null;
+                    return asked == null
+                            ? of(master, reply)
+                            : of(
+                                    asked,
+                                    agents.apply(
+                                            asked,
+                                            new PeerRequest.WhatIf(
+                                                    loss, loss.masters().contains(asked), master)));
+                })
+                .min(Comparator.comparing((HealingForecast each) -> !each.heals())
+                        .thenComparing(each -> each.reason().equals(Reason.OTHER_MASTER.label())))
+                .orElse(new HealingForecast(
+                        "",
+                        "nothing-to-do",
+                        Reason.NOT_MASTER.label(),
+                        0,
+                        "Nobody heals it: that starts from a host where Holdfast holds a virtual address."));
+    }
+
+    private static HealingForecast of(String host, PeerReply reply) {
+        if (!(reply instanceof PeerReply.Forecast it)) {
+            return new HealingForecast(
+                    host,
+                    "unknown",
+                    "",
+                    0,
+                    "It is up to " + host + ", which gives no forecast: " + reply.objection() + ".");
+        }
+        String why = it.explanation() + " [" + it.reason().label() + "].";
+        String text = switch (it.kind()) {
+            case FORCE ->
+                host + " heals it " + Layout.span(it.afterSeconds())
+                        + " after Docker reports the loss, which takes 15 to 45 s."
+                        + (it.delay() == null
+                                ? ""
+                                : " Reason for the delay: " + it.delay().text() + ".")
+                        + " Healing stops the service containers on " + host
+                        + " for about 40 s, and may restart Docker there.";
+            case WOULD_FORCE -> host + " could heal it, but its policy is observe.";
+            case REFUSE, NOTHING_TO_DO -> host + " does not heal it: " + why;
+            case UNKNOWN -> host + " can't tell yet whether it heals it: " + why;
+        };
+        return new HealingForecast(host, it.kind().label(), it.reason().label(), it.afterSeconds(), text);
+    }
 
     boolean heals() {
         return plan.equals(Action.FORCE.label());

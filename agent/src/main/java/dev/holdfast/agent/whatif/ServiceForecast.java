@@ -10,10 +10,10 @@ import java.util.TreeSet;
  * What becomes of a service after a loss.
  *
  * @param outcome {@code runs}: a task survives; {@code moves}: a new one starts elsewhere; {@code no-place}: no other node fits;
- *     {@code no-leader}: nobody can start a new one; {@code ends}: its restart policy starts none
+ *     {@code no-leader}: nobody can start a new one; {@code ends}: its restart policy starts none; {@code waits}: healing pins it to the lost host
  * @param text the same as a sentence
  */
-record ServiceForecast(String name, String outcome, String text) {
+public record ServiceForecast(String name, String outcome, String text) {
 
     /**
      * Makes a forecast for each service that loses a task.
@@ -21,7 +21,7 @@ record ServiceForecast(String name, String outcome, String text) {
      * @param keepsQuorum whether the Swarm goes on without healing
      * @param healed whether healing gives it a leader again
      */
-    static List<ServiceForecast> of(Placements now, Loss loss, boolean keepsQuorum, boolean healed) {
+    static List<ServiceForecast> of(Placements now, LostNames loss, boolean keepsQuorum, boolean healed) {
         List<Placements.Node> nodes =
                 now.nodes().stream().filter(node -> !loss.has(node.id())).toList();
         List<ServiceForecast> forecasts = new ArrayList<>();
@@ -52,6 +52,9 @@ record ServiceForecast(String name, String outcome, String text) {
                         "no-place",
                         name + " stops and has no place to run"
                                 + (needs.isEmpty() ? "." : ". It needs " + String.join("; ", needs) + ".")));
+            } else if (healed && service.spec().mayLeaveData()) {
+                forecasts.add(new ServiceForecast(
+                        name, "waits", name + " stops and waits for its host, which has its data."));
             } else if (keepsQuorum || healed) {
                 after = after.withTask(service, fitting.getFirst());
                 forecasts.add(new ServiceForecast(

@@ -1,8 +1,11 @@
 package dev.holdfast.agent.whatif;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.util.List;
 
 /**
@@ -12,15 +15,15 @@ import java.util.List;
  * @param left how many of them still reach each other
  * @param text the same as a sentence
  */
-record SwarmForecast(boolean keepsQuorum, int managers, int left, String text) {
+public record SwarmForecast(boolean keepsQuorum, int managers, int left, String text) {
 
-    static SwarmForecast of(List<Manager> managers, Loss loss) {
+    static SwarmForecast of(List<Manager> managers, LostNames loss) {
         List<Manager> left =
                 managers.stream().filter(manager -> isReached(manager, loss)).toList();
         boolean anyRuns = managers.stream().anyMatch(manager -> manager.isReached() && !loss.has(manager.id()));
         // A manager without a network still reaches itself.
         int count = Math.max(left.size(), anyRuns ? 1 : 0);
-        int quorum = managers.size() / 2 + 1;
+        int quorum = new Quorum(managers.size(), count).needed();
         String numbers = "Reachable managers: %d of %d; needed: %d.".formatted(count, managers.size(), quorum);
         if (count < quorum) {
             return new SwarmForecast(false, managers.size(), count, "The Swarm loses its quorum. " + numbers);
@@ -35,24 +38,18 @@ record SwarmForecast(boolean keepsQuorum, int managers, int left, String text) {
     }
 
     /** {@return the managers as the first agent with a leader lists them; empty if no agent sees a leader} */
-    static List<Manager> managers(JsonNode cluster) {
-        return cluster.path("agents")
-                .valueStream()
-                .map(agent -> agent.at("/status/swarm"))
-                .filter(swarm -> swarm.path("state").asText().equals("HAS_LEADER"))
+    static List<Manager> managers(ClusterReport cluster) {
+        return cluster.agents().stream()
+                .flatMap(agent -> agent.swarm().stream())
+                .filter(swarm -> swarm.state() == SwarmState.HAS_LEADER)
                 .limit(1)
-                .flatMap(swarm -> swarm.path("managers").valueStream())
-                .map(manager -> new Manager(
-                        manager.path("id").asText(),
-                        manager.path("hostname").asText(),
-                        Endpoint.parse(manager.path("endpoint").textValue(), Endpoint.SWARM_PORT),
-                        manager.path("reachability").asText(),
-                        manager.path("leader").asBoolean()))
+                .flatMap(swarm -> swarm.managers().stream())
+                .map(SwarmReport.Voter::toManager)
                 .toList();
     }
 
     /** {@return whether other hosts still reach that manager} */
-    static boolean isReached(Manager manager, Loss loss) {
+    static boolean isReached(Manager manager, LostNames loss) {
         return manager.isReached() && !loss.has(manager.id()) && !loss.hasNetworkOf(address(manager));
     }
 

@@ -1,94 +1,93 @@
 package dev.holdfast.agent.whatif;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.holdfast.agent.config.TrackerKind;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.SharedAddresses;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Predicts a loss step by step: the addresses, the quorum, healing, the services. */
-public final class WhatIf {
-
-    private static final ObjectMapper JSON = new ObjectMapper();
-
-    private WhatIf() {}
+/**
+ * A loss, step by step: the addresses, the quorum, healing, the services. A step is null where it does not apply.
+ *
+ * @param lost names or addresses of hosts and witnesses, prefixes or interface names of networks
+ */
+@JsonInclude(JsonInclude.Include.NON_NULL)
+public record WhatIf(
+        List<String> lost,
+        List<AddressForecast> addresses,
+        @Nullable SwarmForecast swarm,
+        @Nullable HealingForecast healing,
+        @Nullable List<ServiceForecast> services,
+        List<String> notes) {
 
     /**
      * Makes the forecast.
      *
-     * @param lost names or addresses of hosts and witnesses, prefixes or interface names of networks
-     * @param cluster the status of all agents
      * @param placements null if this host's engine can't list the services
-     * @return {@code lost}, {@code addresses} and {@code notes}; {@code swarm}, {@code healing} and {@code services} where they apply
+     * @param agents asks an agent by its name, also this one
      * @throws IllegalArgumentException if something in {@code lost} is not known
      */
-    public static ObjectNode forecast(List<String> lost, JsonNode cluster, @Nullable Placements placements) {
+    public static WhatIf forecast(
+            List<String> lost,
+            ClusterReport cluster,
+            @Nullable Placements placements,
+            BiFunction<String, PeerRequest, PeerReply> agents) {
         List<Manager> managers = SwarmForecast.managers(cluster);
-        Loss loss = new Loss(lost, cluster, managers, placements == null ? List.of() : placements.nodes());
-        boolean losesQuorum =
-                !managers.isEmpty() && !SwarmForecast.of(managers, loss).keepsQuorum();
-        List<AddressForecast> addresses = SharedAddresses.of(cluster).stream()
+        LostNames loss = new LostNames(lost, cluster, managers, placements == null ? List.of() : placements.nodes());
+        SwarmForecast swarm = managers.isEmpty() ? null : SwarmForecast.of(managers, loss);
+        boolean losesQuorum = swarm != null && !swarm.keepsQuorum();
+        List<AddressForecast> addresses = SharedAddresses.of(cluster.agents()).stream()
                 .map(shared -> AddressForecast.of(shared, loss, losesQuorum))
                 .toList();
-        Map<String, Object> answer = new LinkedHashMap<>();
-        answer.put("lost", lost);
-        answer.put("addresses", addresses);
-        if (!managers.isEmpty()) {
-            SwarmForecast swarm = SwarmForecast.of(managers, loss);
-            answer.put("swarm", swarm);
-            boolean healed = false;
-            if (!swarm.keepsQuorum()) {
-                HealingForecast healing = new HealingForecast("", "unknown", "", 0, ""); // TEMPORARY
-
-                answer.put("healing", healing);
-                healed = healing.heals();
-            }
-            if (placements != null) {
-                placements.nodes().stream()
-                        .filter(node -> swarm.keepsQuorum() && loss.hasNetworkOf(node.address()))
-                        .filter(node -> managers.stream()
-                                .noneMatch(manager -> manager.id().equals(node.id())))
-                        .forEach(node -> loss.addNode(node.id()));
-                answer.put("services", ServiceForecast.of(placements, loss, swarm.keepsQuorum(), healed));
-            }
+        Set<String> masters = cluster.agents().stream()
+                .map(ClusterReport.Agent::name)
+                .filter(host ->
+                        addresses.stream().anyMatch(each -> each.holders().contains(host)))
+                .collect(Collectors.toSet());
+        HealingForecast healing = losesQuorum ? HealingForecast.of(loss.toLoss(cluster, masters), agents) : null;
+        List<ServiceForecast> services = null;
+        if (swarm != null && placements != null) {
+            placements.nodes().stream()
+                    .filter(node -> !losesQuorum && loss.hasNetworkOf(node.address()))
+                    .filter(node ->
+                            managers.stream().noneMatch(manager -> manager.id().equals(node.id())))
+                    .forEach(node -> loss.addNode(node.id()));
+            services = ServiceForecast.of(placements, loss, !losesQuorum, healing != null && healing.heals());
         }
-        answer.put("notes", notes(cluster, loss, managers, placements));
-        return JSON.valueToTree(answer);
+        return new WhatIf(
+                lost, addresses, swarm, healing, services, List.copyOf(notesOn(cluster, loss, managers, placements)));
     }
 
     /** {@return the forecast as readable lines} */
-    public static String text(JsonNode forecast) {
-        String lost = forecast.path("lost").valueStream().map(JsonNode::asText).collect(Collectors.joining(" and "));
-        JsonNode services = forecast.path("services");
-        return "If you lose " + lost + " now:\n"
-                + section("Addresses", forecast.path("addresses").findValuesAsText("text"))
+    public String text() {
+        List<String> tasks = services == null
+                ? List.of()
+                : services.isEmpty()
+                        ? List.of("No service loses a task.")
+                        : services.stream().map(ServiceForecast::text).toList();
+        return "If you lose " + String.join(" and ", lost) + " now:\n"
+                + section(
+                        "Addresses",
+                        addresses.stream().map(AddressForecast::text).toList())
                 + section(
                         "Swarm",
-                        Stream.of("swarm", "healing")
-                                .filter(forecast::has)
-                                .map(part -> forecast.path(part).path("text").asText())
+                        Stream.concat(
+                                        Stream.ofNullable(swarm).map(SwarmForecast::text),
+                                        Stream.ofNullable(healing).map(HealingForecast::text))
                                 .toList())
-                + section(
-                        "Services",
-                        services.isArray() && services.isEmpty()
-                                ? List.of("No service loses a task.")
-                                : services.findValuesAsText("text"))
-                + section(
-                        "Note",
-                        forecast.path("notes")
-                                .valueStream()
-                                .map(JsonNode::asText)
-                                .toList());
+                + section("Services", tasks) + section("Note", notes);
     }
 
     private static String section(String title, List<String> lines) {
@@ -97,35 +96,27 @@ public final class WhatIf {
                 : "\n" + title + "\n" + String.join("\n", lines).indent(2);
     }
 
-    /** What the forecast can't know. */
-    private static Set<String> notes(
-            JsonNode cluster, Loss loss, List<Manager> managers, @Nullable Placements placements) {
+    /** What the forecast can't know, and what to mend before a loss. */
+    private static Set<String> notesOn(
+            ClusterReport cluster, LostNames loss, List<Manager> managers, @Nullable Placements placements) {
         Set<String> notes = new LinkedHashSet<>();
         Set<String> hosts = new HashSet<>();
-        for (JsonNode agent : cluster.path("agents")) {
-            String host = SharedAddresses.hostName(agent);
+        for (ClusterReport.Agent agent : cluster.agents()) {
+            String host = agent.name();
             if (!hosts.add(host)) {
                 notes.add("Several hosts are called " + host
                         + ", so this forecast may be wrong. Give each its own holdfast.node.");
             }
-            if (!agent.has("status") && !loss.has(host)) {
+            if (agent.status() == null && !loss.has(host)) {
                 notes.add(host + " is not responding, so it does not count as a host that can take an address.");
             }
-            if (agent.at("/status/problems").findValuesAsText("code").stream()
-                    .anyMatch(Set.of("address-conflict", "adverts-refused")::contains)) {
-                notes.add("Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
-            }
-            if (agent.at("/status/swarm/state").asText().equals("HAS_LEADER")
-                    && !agent.path("status").has("healing")) {
-                notes.add(
-                        host
-                                + " has not asked its witnesses yet, so the forecast of healing may be wrong. Try again in ten seconds.");
-            }
-            if (managers.isEmpty() && !agent.at("/status/swarm/nodeId").asText().isEmpty()) {
+            if (managers.isEmpty()
+                    && agent.swarm().filter(it -> !it.nodeId().isEmpty()).isPresent()) {
                 notes.add("No agent sees a leader of the Swarm now. Ask a manager: sudo holdfast heal status");
             }
-            if (agent.at("/status/instances").findValuesAsText("kind").stream()
-                    .anyMatch(kind -> !kind.equals("interface"))) {
+            if (agent.instances().stream()
+                    .flatMap(instance -> instance.trackers().stream())
+                    .anyMatch(tracker -> tracker.kind() != TrackerKind.INTERFACE)) {
                 notes.add("This assumes that tracked scripts and checks keep their results.");
             }
         }
@@ -134,8 +125,7 @@ public final class WhatIf {
         }
         if (placements == null) {
             if (!managers.isEmpty()) {
-                notes.add(
-                        "This host can't list the services, and healing depends on them and their data. Run this on a manager.");
+                notes.add("This host can't list the services. To see what becomes of them, run this on a manager.");
             }
         } else if (!SwarmForecast.of(managers, loss).keepsQuorum()
                 || managers.stream().anyMatch(one -> one.leader() && !SwarmForecast.isReached(one, loss))) {
@@ -145,6 +135,16 @@ public final class WhatIf {
                     .forEach(once -> notes.add(
                             once.name() + " must not run twice, so it may be frozen until there is a leader."));
         }
+        cluster.findings().forEach(finding -> {
+            switch (finding.code()) {
+                case TWO_MASTERS, ADDRESS_CONFLICT, ADVERTS_REFUSED ->
+                    notes.add(
+                            "Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
+                case DATA_NOT_PINNED, HEALING_BLOCKED ->
+                    notes.add((finding.text() + "\n  " + String.join("\n  ", finding.remedy())).strip());
+                default -> {}
+            }
+        });
         return notes;
     }
 }

@@ -11,12 +11,14 @@ import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Loss;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.peer.TaskAssignments;
+import dev.holdfast.swarm.core.reason.Reason;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Collection;
@@ -57,6 +59,8 @@ class PeerCodecTest {
                 new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
                 new PeerRequest.Release("book", 6, 8),
                 new PeerRequest.Heal(),
+                new PeerRequest.WhatIf(
+                        new Loss(Set.of("m2"), Set.of("b"), Set.of("gateway"), Set.of(), Set.of("a")), false, "a"),
                 new PeerRequest.Standing("node"),
                 new PeerRequest.Word("node", Set.of("service")),
                 new PeerRequest.Tokens("cluster", ""),
@@ -68,6 +72,7 @@ class PeerCodecTest {
     static Stream<PeerReply> replies() {
         return Stream.of(
                 new PeerReply.Report(REPORT),
+                new PeerReply.Forecast(PeerReply.Forecast.Kind.FORCE, Reason.QUORUM_LOST, "why", 30, null, null),
                 new PeerReply.Reached(true),
                 new PeerReply.Promised(8, "node", true),
                 new PeerReply.NotPromised("stale-copy", "", 9),

@@ -6,11 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.status.Reports;
+import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.peer.Loss;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.reason.Reason;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,18 +35,19 @@ class WhatIfTest {
     private final ObjectNode cluster = new ObjectMapper().createObjectNode();
     private final List<Placements.Service> services = new ArrayList<>();
 
+    private final List<Loss> asked = new ArrayList<>();
+
     @BeforeEach
     void threeManagers() throws Exception {
         for (int i = 1; i <= 3; i++) {
             cluster.withArrayProperty("agents").add(new ObjectMapper().readTree("""
                     {"address": "10.0.0.%1$d", "status": {"node": "%2$s",
                      "interfaces": {"eth0": ["10.0.0.%1$d/24"], "eth1": ["10.0.1.%1$d/24"]},
-                     "instances": [{"name": "VI_1", "state": "%3$s", "interface": "eth0", "version": 2, "preempt": true,
+                     "instances": [{"name": "VI_1", "state": "%3$s", "interface": "eth0", "version": 2, "preempt": true, "trackInterface": true, "downTimerAdverts": 3,
                        "advertIntervalMillis": 1000, "effectivePriority": %4$d, "addresses": ["10.0.0.70/24"]}],
-                     "healing": {"address": "10.0.1.%1$d",
-                       "witnesses": [{"name": "gateway", "address": "10.0.1.254", "outcome": "answered"}]},
                      "peers": {"configured": 3},
-                     "swarm": {"enabled": true, "state": "HAS_LEADER", "policy": "guarded", "nodeId": "id-%2$s", "managers": [
+                     "swarm": {"witnesses": [{"name": "gateway", "address": "10.0.1.254", "answers": true}],
+                    "enabled": true, "state": "HAS_LEADER", "policy": "guarded", "nodeId": "id-%2$s", "managers": [
                        {"id": "id-a", "hostname": "pi", "endpoint": "10.0.1.1:2377", "reachability": "reachable", "leader": true},
                        {"id": "id-b", "hostname": "pi", "endpoint": "10.0.1.2:2377", "reachability": "reachable"},
                        {"id": "id-c", "hostname": "pi", "endpoint": "10.0.1.3:2377", "reachability": "reachable"}]}}}
@@ -63,7 +72,7 @@ class WhatIfTest {
                         Map.of("node.role", "manager", "node.labels.Disk", host.equals("a") ? "ssd" : "card"),
                         new Placements.Resources(4, 1000)))
                 .toList();
-        return WhatIf.forecast(List.of(lost.split(" ", -1)), cluster, new Placements(nodes, services));
+        return forecast(List.of(lost.split(" ", -1)), new Placements(nodes, services));
     }
 
     private void onAllHosts(String path, Consumer<ObjectNode> change) {
@@ -94,6 +103,11 @@ class WhatIfTest {
     void aHostWhoseTrackedPortIsClosedTakesTheAddressToHeal() {
         ObjectNode instance = cluster.withObject("/agents/2/status/instances/0").put("state", "FAULT");
         instance.putArray("faults").add("swarm health");
+        instance.putArray("trackers")
+                .addObject()
+                .put("kind", "swarm")
+                .put("state", "DOWN")
+                .put("fault", true);
 
         assertThat(lose("a b").at("/healing/plan").asText()).isEqualTo("force");
         assertThat(lose("a b").at("/addresses/0/text").asText()).contains("moves to c when Docker reports");
@@ -103,40 +117,15 @@ class WhatIfTest {
     }
 
     @Test
-    void healingWaitsLongOnlyWhileEveryServiceRuns() {
-        assertThat(lose("a b").at("/healing/afterSeconds").asInt()).isEqualTo(600);
-        assertThat(lose("a c").at("/healing/afterSeconds").asInt()).isEqualTo(30);
-    }
-
-    @Test
-    void aTaskThatMustNotRunTwiceIsFrozenOnEveryHostAndEndsTheWait() {
+    void aTaskThatMustNotRunTwiceIsFrozenOnEveryHost() {
         SwarmService once =
                 new SwarmService("db", "db", 1, Map.of("holdfast.once", "true"), List.of(), 1, false, false, false);
         services.add(new Placements.Service(once, List.of(), List.of(), NOTHING, List.of("id-worker")));
 
-        assertThat(lose("a b").at("/healing/afterSeconds").asInt()).isEqualTo(30);
         assertThat(Stream.of("a", "b", "c")
                         .filter(host -> lose(host).path("notes").toString().contains("db must not run twice")))
                 .as("the hosts whose loss causes an election")
                 .hasSize(1);
-    }
-
-    @ParameterizedTest
-    @CsvSource(textBlock = """
-            /swarm,               policy,   observe,   would-force, quorum-lost
-            /swarm,               policy,   quorum,    refuse,      no-majority
-            /swarm/diagnosis,     reason,   disk-full, refuse,      disk-full
-            /healing,             autolock, true,      refuse,      autolock
-            /healing/witnesses/0, outcome,  elsewhere, refuse,      witness-elsewhere
-            """)
-    void theSetupOfTheSurvivorCounts(String path, String field, String value, String plan, String reason) {
-        cluster.withObject("/agents/1/status" + path).put(field, value);
-
-        JsonNode forecast = lose("a c");
-
-        assertThat(forecast.at("/healing/plan").asText()).isEqualTo(plan);
-        assertThat(forecast.at("/healing/reason").asText()).isEqualTo(reason);
-        assertThat(forecast.at("/services/0/outcome").asText()).isEqualTo("no-leader");
     }
 
     @Test
@@ -151,8 +140,7 @@ class WhatIfTest {
 
         assertThat(forecast.findValuesAsText("outcome"))
                 .containsExactly("runs", "no-place", "moves", "moves", "moves", "no-place");
-        assertThat(WhatIf.text(forecast))
-                .contains("pinned stops and has no place to run. It needs Node.Labels.Disk == SSD.");
+        assertThat(text(forecast)).contains("pinned stops and has no place to run. It needs Node.Labels.Disk == SSD.");
     }
 
     @Test
@@ -182,10 +170,10 @@ class WhatIfTest {
 
     @Test
     void aForecastDuringASplitBrainSaysThatItMayBeWrong() {
-        assertThat(WhatIf.text(lose("a"))).doesNotContain("may be wrong");
+        assertThat(text(lose("a"))).doesNotContain("may be wrong");
         cluster.withArray("/agents/0/status/problems").addObject().put("code", "adverts-refused");
 
-        assertThat(WhatIf.text(lose("a"))).contains("may be wrong");
+        assertThat(text(lose("a"))).contains("may be wrong");
     }
 
     @Test
@@ -202,44 +190,49 @@ class WhatIfTest {
             swarm.withArrayProperty("managers").remove(1);
         });
         var worker = new Placements.Node("id-c", "c", "10.0.1.3", true, Map.of(), NOTHING);
-        JsonNode forecast = WhatIf.forecast(List.of("eth1"), cluster, new Placements(List.of(worker), services));
-        assertThat(WhatIf.text(forecast)).contains("web keeps running, with 1 of its 2 tasks");
+        JsonNode forecast = forecast(List.of("eth1"), new Placements(List.of(worker), services));
+        assertThat(text(forecast)).contains("web keeps running, with 1 of its 2 tasks");
     }
 
     @Test
     void hostsWithOneNameMakeTheForecastUnsure() {
         onAllHosts("", status -> status.put("node", "pi"));
-        assertThat(WhatIf.text(lose("10.0.0.1"))).contains("Several hosts are called pi");
+        assertThat(text(lose("10.0.0.1"))).contains("Several hosts are called pi");
     }
 
-    /** These hosts have one name, so only the id ties a service to one of them. */
     @Test
-    void aServiceThatCouldStartWithoutItsDataStopsHealing() {
+    void aServiceWithDataWaitsForItsHostOnlyAfterAHeal() {
         SwarmService db = new SwarmService("db", "db", 1, Map.of(), List.of(), 1, false, true, false);
         services.add(new Placements.Service(db, List.of(), List.of(), NOTHING, List.of("id-a")));
-        assertThat(WhatIf.text(lose("a b")))
-                .contains("[data-at-risk]", "--constraint-add node.id==id-a db", "holdfast heal now");
-        assertThat(WhatIf.text(lose("a"))).contains("another node without its data");
-        assertThat(lose("b c").at("/healing/plan").asText()).isEqualTo("force");
-        services.set(
-                1, new Placements.Service(db, List.of("node.labels.Disk==ssd"), List.of(), NOTHING, List.of("id-a")));
-        assertThat(lose("a b").at("/healing/plan").asText()).isEqualTo("force");
+        assertThat(text(lose("a b"))).contains("db stops and waits for its host");
+        assertThat(text(lose("a"))).contains("another node without its data");
+        assertThat(text(lose("a b gateway"))).contains("db stops until the Swarm has a leader");
     }
 
     @Test
-    void aHostThatCannotListTheServicesPromisesNoHeal() {
-        assertThat(WhatIf.text(WhatIf.forecast(List.of("a", "b"), cluster, null)))
-                .contains("depends on the services", "Run this on a manager")
-                .doesNotContain("after Docker reports");
+    void aWorkerGetsTheForecastOfTheHostThatWouldHeal() {
+        assertThat(text(forecast(List.of("a", "b"), null))).contains("c heals it 30 s after", "run this on a manager");
+        assertThat(asked)
+                .containsExactly(new Loss(Set.of("id-a", "id-b"), Set.of("a", "b"), Set.of(), Set.of(), Set.of("c")));
     }
 
-    @Test
-    void anUnnamedVolumeOnTheSurvivorStopsHealing() {
-        onAllHosts(
-                "",
-                status -> status.withObject("/swarm/services")
-                        .putArray("unnamedVolumes")
-                        .add("db"));
-        assertThat(WhatIf.text(lose("a b"))).contains("[data-at-risk]", "each VOLUME of db");
+    private JsonNode forecast(List<String> lost, Placements placements) {
+        return JsonCodec.tree(WhatIf.forecast(
+                lost,
+                Reports.cluster(cluster, Instant.EPOCH),
+                placements,
+                (_, request) -> answer(((PeerRequest.WhatIf) request).loss())));
+    }
+
+    /** The real answers have their own test, in swarm-core. */
+    private PeerReply answer(Loss loss) {
+        asked.add(loss);
+        return loss.witnesses().isEmpty() && loss.cutOff().isEmpty()
+                ? new PeerReply.Forecast(PeerReply.Forecast.Kind.FORCE, Reason.QUORUM_LOST, "", 30, null, null)
+                : new PeerReply.Forecast(PeerReply.Forecast.Kind.REFUSE, Reason.WITNESS_SILENT, "", 30, null, null);
+    }
+
+    private static String text(JsonNode forecast) {
+        return Reports.read(forecast, WhatIf.class).text();
     }
 }

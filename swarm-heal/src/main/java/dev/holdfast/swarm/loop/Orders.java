@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.loop;
 
-import java.util.ArrayList;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.Conditions;
 import dev.holdfast.swarm.core.force.Evidence;
@@ -23,6 +22,7 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.journal.Journal;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -42,6 +42,8 @@ public final class Orders {
 
     /** An order that has not got the slot by then must not run later. */
     private static final Duration BEGIN_WITHIN = Duration.ofSeconds(90);
+
+    private static final Duration NETWORK_WITHIN = Duration.ofSeconds(90);
 
     /**
      * What an order would do.
@@ -98,6 +100,11 @@ public final class Orders {
         return outcome;
     }
 
+    /** {@return whether the overlay network comes up after a force} The loop revives it if it does not. */
+    public boolean awaitNetwork() {
+        return clock.await(() -> senses.ask(new Question.Listens()), NETWORK_WITHIN);
+    }
+
     private <T> T alone(Supplier<T> work, Function<Plan, T> refused) {
         if (!busy.compareAndSet(false, true)) {
             return refused.apply(new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "another holdfast heal now"));
@@ -124,8 +131,10 @@ public final class Orders {
         World now = world.get().after(new Observation.Ordered(Order.HEAL));
         Plan plan = decide(now);
         List<Plan> overruled = new ArrayList<>(Conditions.overruled(now));
-if (Gate.onlyObserves(Action.FORCE, now)) { overruled.add(new Plan.Refuse(Reason.POLICY_OBSERVE, "")); }
-return new Preview(now, plan, plan instanceof Plan.Act ? overruled : List.of());
+        if (Gate.onlyObserves(Action.FORCE, now)) {
+            overruled.add(new Plan.Refuse(Reason.POLICY_OBSERVE, ""));
+        }
+        return new Preview(now, plan, plan instanceof Plan.Act ? overruled : List.of());
     }
 
     private Outcome carryOut() {

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.loop;
 
-import dev.holdfast.swarm.core.whatif.Forecasts;
 import dev.holdfast.swarm.core.address.AddressPolicy;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
@@ -10,6 +9,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.whatif.Forecasts;
 import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.Memory;
 import dev.holdfast.swarm.core.world.Observation;
@@ -179,8 +179,11 @@ public final class Reconciler {
             // The force.
             case PeerRequest.Promise promise -> voting.promise(from, promise);
             case PeerRequest.Release release -> voting.release(from, release);
-            case PeerRequest.WhatIf question -> Forecasts.of(world.get(), question, gate);
-case PeerRequest.Heal _ -> orders.askedToHeal(from);
+            case PeerRequest.WhatIf question -> {
+                senses.ask(new Question.Disk());
+                yield Forecasts.of(world.get(), question, gate);
+            }
+            case PeerRequest.Heal _ -> orders.askedToHeal(from);
 
             // The services.
             case PeerRequest.CheckServices _, PeerRequest.TasksEnd _ -> {

@@ -51,6 +51,11 @@ public interface WitnessProbe {
         @Override
         public Answer ask(Witness witness, @Nullable InetAddress swarmAddress) {
             InetAddress address = addressOf(witness, swarmAddress);
+            Answer answer = askAt(witness, address, swarmAddress);
+            return new Answer(witness, answer.outcome(), answer.detail(), address);
+        }
+
+        private Answer askAt(Witness witness, @Nullable InetAddress address, @Nullable InetAddress swarmAddress) {
             if (address == null) {
                 return witness instanceof Witness.Tcp(Endpoint endpoint)
                         ? new Answer(witness, Outcome.SILENT, "the name " + endpoint.host() + " does not resolve")

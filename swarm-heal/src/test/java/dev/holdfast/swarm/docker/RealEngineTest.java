@@ -1,5 +1,10 @@
 package dev.holdfast.swarm.docker;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
@@ -12,30 +17,16 @@ import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.TaskAssignments;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
-import dev.holdfast.swarm.SwarmHealer;
-import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
-import dev.holdfast.swarm.host.HealClock;
-import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.peer.NoPeers;
-import dev.holdfast.swarm.probe.WitnessProbe;
-import dev.holdfast.swarm.services.FakeServices;
+import dev.holdfast.swarm.core.peer.TaskAssignments;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -153,11 +144,18 @@ class RealEngineTest {
 
             assertThat(services.services().text())
                     .contains("replicas=" + SwarmService.JOB, "protocol=udp, port=53, ingress=true", "localData=true");
-            assertThat(services.services().then(all -> services.tasks().map(tasks -> Placements.of(new Workload(all, tasks, true), seen.get().nodes()))).text())
+            assertThat(services.services()
+                            .then(all -> services.tasks()
+                                    .map(tasks -> Placements.of(
+                                            new Workload(all, tasks, true),
+                                            seen.get().nodes())))
+                            .text())
                     .contains("node.platform.os=linux", "memoryBytes=8388608", "nodeIds=[" + node);
-            
-            await().untilAsserted(() ->
-                    assertThat(services.containers().map(TaskContainer::withUnnamedVolume).text()).contains(db));
+
+            await().untilAsserted(() -> assertThat(services.containers()
+                            .map(TaskContainer::withUnnamedVolume)
+                            .text())
+                    .contains(db));
             assertThat(services.restartHarms().text()).contains("lone");
             assertThat(services.checkStandalone()).isEmpty();
             assertThat(services.loadBalancers("10.99.0.1").text()).contains(db);
@@ -177,9 +175,9 @@ class RealEngineTest {
                     .returns(7_000L, TaskAssignments::heartbeatMillis));
             String[] labels = {"service", "inspect", "--format={{.Spec.Labels}}", "db"};
             String before = engine.docker(labels);
-            
+
             assertThat(services.refresh(db)).isInstanceOf(ApiReply.Ok.class);
-            
+
             assertThat(engine.docker(labels)).isEqualTo(before);
         }
     }
@@ -235,13 +233,13 @@ class RealEngineTest {
 
             other.docker("swarm", "init", "--advertise-addr", "10.99.0.2");
             Secret token = new Secret(other.docker("swarm", "join-token", "-q", "manager"));
-            
+
             var before = new DockerSwarmAdministration(new EngineClient(engine.uri()), gateway);
             var restarted = new DockerSwarmAdministration(new EngineClient(engine.uri()), gateway);
             NodeSetup setup = ((ApiReply.Ok<NodeSetup>) before.setup()).value();
-assertThat(before.leave()).isInstanceOf(ApiReply.Ok.class);
-            assertThat(restarted.join(
-                            new JoinRequest(token, List.of(new Endpoint("10.99.0.2", 2377)), own, 2377, null, setup.addresses())))
+            assertThat(before.leave()).isInstanceOf(ApiReply.Ok.class);
+            assertThat(restarted.join(new JoinRequest(
+                            token, List.of(new Endpoint("10.99.0.2", 2377)), own, 2377, null, setup.addresses())))
                     .isInstanceOf(ApiReply.Ok.class);
             assertThat(gateway.nodeAddresses()).contains(given);
         }

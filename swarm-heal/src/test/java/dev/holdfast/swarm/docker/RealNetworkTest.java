@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.docker;
 
-import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.config.Witness;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;

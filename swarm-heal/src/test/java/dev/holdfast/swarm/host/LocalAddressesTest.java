@@ -1,10 +1,12 @@
 package dev.holdfast.swarm.host;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.Swarms;
 import java.net.InetAddress;
 import java.util.Set;
-import dev.holdfast.swarm.Swarms;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+
 class LocalAddressesTest {
     @Test
     void aVirtualAddressDoesNotReplaceALostOne() {
@@ -21,7 +23,8 @@ class LocalAddressesTest {
                 return new Source("eth0", vip);
             }
         };
-        assertThat(host.replacementFor(Swarms.ip("10.0.0.1"), Set.of(vip))).isEqualTo(new LocalAddresses.Source("eth0", leased));
+        assertThat(host.replacementFor(Swarms.ip("10.0.0.1"), Set.of(vip)))
+                .isEqualTo(new LocalAddresses.Source("eth0", leased));
     }
 
     @Test

@@ -73,5 +73,14 @@ public sealed interface Witness {
     }
 
     /** The detail says which address was asked, and how it answered or failed. */
-    record Answer(Witness witness, Outcome outcome, String detail) {}
+    record Answer(
+            Witness witness,
+            Outcome outcome,
+            String detail,
+            @Nullable InetAddress address) {
+        /** An answer without the address that was asked. */
+        public Answer(Witness witness, Outcome outcome, String detail) {
+            this(witness, outcome, detail, null);
+        }
+    }
 }

@@ -92,7 +92,9 @@ public final class Conditions {
     public static List<Plan> overruled(World world) {
         List<Plan> overruled = new ArrayList<>(
                 objections(world, OverridableCondition.class::isInstance).toList());
-        if (world.settings().heal().mode() == HealMode.QUORUM) { overruled.add(new Plan.Refuse(Reason.POLICY_QUORUM, "")); }
+        if (world.settings().heal().mode() == HealMode.QUORUM) {
+            overruled.add(new Plan.Refuse(Reason.POLICY_QUORUM, ""));
+        }
         return List.copyOf(overruled);
     }
 
@@ -124,7 +126,8 @@ public final class Conditions {
         return new Plan.Act(
                 new Call.Force(
                         new ForceRequest(address, port, world.cluster()), before, tasks, DataCheck.pinsForForce(world)),
-                reason, evidence + "; advertising " + address.getHostAddress());
+                reason,
+                evidence + "; advertising " + address.getHostAddress());
     }
 
     /** Describes the evidence for a force. */

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.peer;
 
 import java.util.Set;
+
 /**
  * What {@code whatif} takes away.
  *
@@ -10,4 +11,5 @@ import java.util.Set;
  * @param cutOff the ids of the nodes that lose the Swarm's network
  * @param masters the agents that hold a virtual address afterwards
  */
-public record Loss(Set<String> nodes, Set<String> agents, Set<String> witnesses, Set<String> cutOff, Set<String> masters) {}
+public record Loss(
+        Set<String> nodes, Set<String> agents, Set<String> witnesses, Set<String> cutOff, Set<String> masters) {}

@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.core.peer;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
-import org.jspecify.annotations.Nullable;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The reply to a {@link PeerRequest}. */
 public sealed interface PeerReply {
@@ -137,14 +137,28 @@ public sealed interface PeerReply {
         }
     }
 
-/**
- * What healing would do on the peer's host.
- *
- * @param afterSeconds from the moment when Docker reports that there is no leader
- * @param delay what it waits for besides the hold; null if nothing
- * @param asks the agent that it would leave it to; null if none
- */
-record Forecast(Kind kind, Reason reason, String explanation, long afterSeconds, @Nullable Reason delay, @Nullable String asks) implements PeerReply {
-/** As {@code heal status} names plans. */
-public enum Kind implements LabelledEnum { FORCE, WOULD_FORCE, REFUSE, NOTHING_TO_DO, UNKNOWN } }
+    /**
+     * What healing would do on the peer's host.
+     *
+     * @param afterSeconds from the moment when Docker reports that there is no leader
+     * @param delay what it waits for besides the hold; null if nothing
+     * @param asks the agent that it would leave it to; null if none
+     */
+    record Forecast(
+            Kind kind,
+            Reason reason,
+            String explanation,
+            long afterSeconds,
+            @Nullable Reason delay,
+            @Nullable String asks)
+            implements PeerReply {
+        /** As {@code heal status} names plans. */
+        public enum Kind implements LabelledEnum {
+            FORCE,
+            WOULD_FORCE,
+            REFUSE,
+            NOTHING_TO_DO,
+            UNKNOWN
+        }
+    }
 }

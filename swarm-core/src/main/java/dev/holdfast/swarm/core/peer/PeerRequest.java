@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.peer;
 
-import org.jspecify.annotations.Nullable;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** What one agent asks of another. */
 public sealed interface PeerRequest {
@@ -139,11 +139,11 @@ public sealed interface PeerRequest {
      */
     record Vote(String members, Promise promise) implements PeerRequest {}
 
-/**
- * Asks what healing would do there: answered with {@link PeerReply.Forecast}. Changes nothing.
- *
- * @param master whether that host would hold a virtual address
- * @param askedBy the MASTER that would ask it to heal; null if none would
- */
-record WhatIf(Loss loss, boolean master, @Nullable String askedBy) implements PeerRequest {}
+    /**
+     * Asks what healing would do there: answered with {@link PeerReply.Forecast}. Changes nothing.
+     *
+     * @param master whether that host would hold a virtual address
+     * @param askedBy the MASTER that would ask it to heal; null if none would
+     */
+    record WhatIf(Loss loss, boolean master, @Nullable String askedBy) implements PeerRequest {}
 }

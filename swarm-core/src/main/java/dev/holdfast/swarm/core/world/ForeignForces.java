@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.time.Timed;
 import java.time.Duration;
 import java.util.Comparator;
@@ -20,7 +20,7 @@ final class ForeignForces {
 
     private static final Duration FORCE_SHOWS_WITHIN = Duration.ofMinutes(2);
 
-private ForeignForces() {}
+    private ForeignForces() {}
 
     /** {@return the last one that this agent has seen or heard of} */
     static @Nullable ForeignForce latest(Timed<Engine.Reading> poll, World world) {
@@ -57,13 +57,21 @@ private ForeignForces() {}
     }
 
     /** A leader that is demoted leaves the Swarm without one too, but only for an election. */
-private static boolean wasLongWithoutLeader(World world) { Waiting waiting = world.timers().waiting(); return waiting.lost() && !waiting.since().isWithin(Waiting.SAME_LOSS, world.now()); }
+    private static boolean wasLongWithoutLeader(World world) {
+        Waiting waiting = world.timers().waiting();
+        return waiting.lost() && !waiting.since().isWithin(Waiting.SAME_LOSS, world.now());
+    }
 
-private static boolean mayBeOwn(World world) {
-return world.timers().votes().promises().epochOf(world.nodeId()) > world.memory().copy().version().epoch()
-|| world.history().entries().stream().anyMatch(entry -> entry.act().action() == Action.FORCE && entry.result() != Result.CANCELLED && entry.ended().isWithin(FORCE_SHOWS_WITHIN, world.now())); }
+    private static boolean mayBeOwn(World world) {
+        return world.timers().votes().promises().epochOf(world.nodeId())
+                        > world.memory().copy().version().epoch()
+                || world.history().entries().stream()
+                        .anyMatch(entry -> entry.act().action() == Action.FORCE
+                                && entry.result() != Result.CANCELLED
+                                && entry.ended().isWithin(FORCE_SHOWS_WITHIN, world.now()));
+    }
 
-/** {@return whether this agent might have made that force itself} Otherwise the real Swarm may live on elsewhere. */
+    /** {@return whether this agent might have made that force itself} Otherwise the real Swarm may live on elsewhere. */
     static boolean isSound(SwarmSnapshot seen, World world) {
         Waiting waiting = world.timers().waiting();
         return waiting.lost()

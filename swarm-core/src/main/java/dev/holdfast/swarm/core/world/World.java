@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.peer.Loss;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -8,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.RaftMembership;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Loss;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import java.time.Duration;
@@ -131,6 +131,8 @@ public record World(
         return hosts.heardWithin(age, now).stream().filter(this::isSameCluster).toList();
     }
 
-/** {@return this world as it would go on if that were lost now, and the quorum with it} */
-public Rehearsal without(Loss loss) { return Rehearsal.begin(this, loss); }
+    /** {@return this world as it would go on if that were lost now, and the quorum with it} */
+    public Rehearsal without(Loss loss) {
+        return Rehearsal.begin(this, loss);
+    }
 }

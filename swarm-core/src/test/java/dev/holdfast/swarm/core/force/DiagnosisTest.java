@@ -1,19 +1,18 @@
 package dev.holdfast.swarm.core.force;
 
-import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.EngineFault;
-import dev.holdfast.swarm.core.cluster.EngineReplies;
-import dev.holdfast.swarm.core.world.LocalFacts;
-import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.EngineFault;
+import dev.holdfast.swarm.core.cluster.EngineReplies;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.world.LocalFacts;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -40,25 +39,33 @@ class DiagnosisTest {
     private static final String PANIC =
             "not-running: no such file; its log ends with: level=panic msg=\"tocommit(54) is out of range"
                     + " [lastIndex(23)]. Was the raft log corrupted, truncated, or lost?\"";
-    private static final NodeFacts NOTHING = new NodeFacts(null, List.of(), "", "", null, 0, false, false, false, "/var/lib/docker");
-private static final InetAddress OLD = Site.ip(1);
+    private static final NodeFacts NOTHING =
+            new NodeFacts(null, List.of(), "", "", null, 0, false, false, false, "/var/lib/docker");
+    private static final InetAddress OLD = Site.ip(1);
 
     private static SwarmSnapshot seen(SwarmState state, String nodeId, String detail) {
-        return new SwarmSnapshot(state, detail, null, nodeId, "", List.of(), List.of(), null, 0, EngineFault.of(detail), SwarmSnapshot.LocalState.OTHER);
+        return new SwarmSnapshot(
+                state,
+                detail,
+                null,
+                nodeId,
+                "",
+                List.of(),
+                List.of(),
+                null,
+                0,
+                EngineFault.of(detail),
+                SwarmSnapshot.LocalState.OTHER);
     }
 
-    private static NodeFacts known(
-            int managers, String leading, @Nullable InetAddress lost, boolean forced) {
+    private static NodeFacts known(int managers, String leading, @Nullable InetAddress lost, boolean forced) {
         List<Manager> all = Site.managers(managers, 0);
         return new NodeFacts(
                 all.getFirst(),
                 all.subList(1, managers),
                 leading,
                 "",
-                lost == null
-                        ? null
-                        : new LocalFacts.AddressChange(
-                                lost, Site.ip(99), "eth0"),
+                lost == null ? null : new LocalFacts.AddressChange(lost, Site.ip(99), "eth0"),
                 0,
                 forced,
                 false,
@@ -75,7 +82,12 @@ private static final InetAddress OLD = Site.ip(1);
                 arguments(
                         seen(SwarmState.BROKEN, "", "certificate (1 - m1) not valid before Tue"), alone, "clock-wrong"),
                 arguments(
-                        SwarmClassifier.classify(new EngineReplies(new ApiReply.Ok<>(new EngineReplies.EngineInfo("active", false, "", "", "", List.of(), null)), new ApiReply.NotAsked<>()), 0),
+                        SwarmClassifier.classify(
+                                new EngineReplies(
+                                        new ApiReply.Ok<>(new EngineReplies.EngineInfo(
+                                                "active", false, "", "", "", List.of(), null)),
+                                        new ApiReply.NotAsked<>()),
+                                0),
                         alone,
                         "engine-stuck"),
                 arguments(seen(SwarmState.BROKEN, "", DAMAGED), alone, "copy-damaged"),
@@ -98,8 +110,7 @@ private static final InetAddress OLD = Site.ip(1);
                 // It has left after the force, and joined as a worker.
                 arguments(
                         seen(SwarmState.WORKER, "w1", "a worker"),
-                        new NodeFacts(
-                                null, Site.managers(3, 0), "", "", null, 0, true, false, false, "/data"),
+                        new NodeFacts(null, Site.managers(3, 0), "", "", null, 0, true, false, false, "/data"),
                         "nothing"),
                 arguments(seen(SwarmState.WORKER, "m1", "a worker"), alone, "nothing"),
                 arguments(seen(SwarmState.WORKER, "m1", "a worker"), forced, "engine-stuck"),
@@ -157,21 +168,11 @@ private static final InetAddress OLD = Site.ip(1);
     @Test
     void aWorkerIsNeitherForcedNorPromoted() {
         NodeFacts worker = new NodeFacts(
-                null,
-                Site.managers(3, 0),
-                "b",
-                "",
-                known(3, "", OLD, false).moved(),
-                0,
-                false,
-                false,
-                false,
-                "/data");
+                null, Site.managers(3, 0), "b", "", known(3, "", OLD, false).moved(), 0, false, false, false, "/data");
         assertThat(steps(seen(SwarmState.WORKER, "w1", "a worker"), worker))
                 .contains("docker swarm join-token worker", "docker node rm w1")
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
-        Diagnosis expired =
-                Diagnosis.of(seen(SwarmState.BROKEN, "", EXPIRED), NOTHING);
+        Diagnosis expired = Diagnosis.of(seen(SwarmState.BROKEN, "", EXPIRED), NOTHING);
         assertThat(expired).isNotNull();
         assertThat(expired.steps().getFirst()).contains("this is a worker: skip the other steps", "join-token worker");
     }
@@ -179,16 +180,14 @@ private static final InetAddress OLD = Site.ip(1);
     @Test
     void whatOthersCallThemselvesIsNoCommand() {
         SwarmSnapshot expired = seen(SwarmState.BROKEN, "", EXPIRED);
-        assertThat(Diagnosis.of(expired, known(3, "b\nrm -rf /", null, false))
-                        .steps())
+        assertThat(Diagnosis.of(expired, known(3, "b\nrm -rf /", null, false)).steps())
                 .noneMatch(step -> step.contains("\n"));
     }
 
     @Test
     void anExpiredCopyIsNotForcedBesideOneThatRuns() {
         List<Manager> all = Site.managers(3, 0);
-        var known = new NodeFacts(
-                all.getFirst(), all.subList(1, 3), "", "b", null, 0, false, false, false, "/data");
+        var known = new NodeFacts(all.getFirst(), all.subList(1, 3), "", "b", null, 0, false, false, false, "/data");
         assertThat(steps(seen(SwarmState.BROKEN, "", EXPIRED), known))
                 .containsExactly("ls /data/swarm/raft", "holdfast heal status");
     }
@@ -208,5 +207,4 @@ private static final InetAddress OLD = Site.ip(1);
         assertThat(steps(seen(SwarmState.BROKEN, "", EXPIRED), known(3, "b", null, false)))
                 .containsSubsequence("docker node inspect --pretty m1", "docker node rm m1");
     }
-
 }

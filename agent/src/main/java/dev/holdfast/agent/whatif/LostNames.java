@@ -1,8 +1,10 @@
 package dev.holdfast.agent.whatif;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.peer.Loss;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpPrefix;
 import java.util.ArrayList;
@@ -16,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The hosts, networks and witnesses whose loss is simulated, matched against what the agents know. */
-final class Loss {
+final class LostNames {
 
     /** All names, addresses and Swarm node ids of the lost hosts and witnesses, in lower case. */
     private final Set<String> names = new HashSet<>();
@@ -28,7 +30,7 @@ final class Loss {
      *
      * @throws IllegalArgumentException if a name is unknown; the message lists what is accepted
      */
-    Loss(List<String> lostNames, JsonNode cluster, List<Manager> managers, List<Placements.Node> nodes) {
+    LostNames(List<String> lostNames, ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
         List<List<String>> hosts = hosts(cluster, managers, nodes);
         Map<String, Set<IpPrefix>> known = networks(cluster);
         for (String lostName : lostNames) {
@@ -72,35 +74,68 @@ final class Loss {
     }
 
     /** {@return whether that interface of an agent's host is on a lost network} */
-    boolean hasInterface(JsonNode agent, String name) {
-        return agent.at("/status/interfaces")
-                .path(name)
-                .valueStream()
-                .anyMatch(address -> hasNetworkOf(address.asText()));
+    boolean hasInterface(ClusterReport.Agent agent, String name) {
+        return interfaces(agent).getOrDefault(name, List.of()).stream().anyMatch(this::hasNetworkOf);
+    }
+
+    /** {@return the loss by the names that healing knows} */
+    Loss toLoss(ClusterReport cluster, Set<String> masters) {
+        List<SwarmReport.Node> nodes = cluster.agents().stream()
+                .flatMap(agent -> agent.swarm().stream())
+                .flatMap(LostNames::nodes)
+                .toList();
+        return new Loss(
+                lost(nodes.stream().map(SwarmReport.Node::id)),
+                lost(cluster.agents().stream().map(ClusterReport.Agent::name)),
+                lost(witnesses(cluster).map(SwarmReport.Asked::name)),
+                nodes.stream()
+                        .filter(node -> hasNetworkOf(node.address()))
+                        .map(SwarmReport.Node::id)
+                        .collect(Collectors.toSet()),
+                masters);
+    }
+
+    private Set<String> lost(Stream<String> all) {
+        return all.filter(this::has).collect(Collectors.toSet());
+    }
+
+    /** A report lists all managers, but only the first nodes. */
+    private static Stream<SwarmReport.Node> nodes(SwarmReport swarm) {
+        return Stream.concat(
+                swarm.nodes().stream(),
+                swarm.managers().stream()
+                        .map(one -> new SwarmReport.Node(
+                                one.id(), one.hostname(), SwarmForecast.address(one.toManager()))));
+    }
+
+    private static Stream<SwarmReport.Asked> witnesses(ClusterReport cluster) {
+        return cluster.agents().stream()
+                .flatMap(agent -> agent.swarm().stream())
+                .flatMap(swarm -> swarm.witnesses().stream());
+    }
+
+    private static Map<String, List<String>> interfaces(ClusterReport.Agent agent) {
+        return agent.status() == null ? Map.of() : agent.status().interfaces();
     }
 
     /** Each item has the names of one host or witness. */
-    private static List<List<String>> hosts(JsonNode cluster, List<Manager> managers, List<Placements.Node> nodes) {
+    private static List<List<String>> hosts(
+            ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
         List<Stream<String>> hosts = new ArrayList<>();
-        for (JsonNode agent : cluster.path("agents")) {
+        for (ClusterReport.Agent agent : cluster.agents()) {
             hosts.add(Stream.concat(
                     Stream.of(
-                            SharedAddresses.hostName(agent),
-                            agent.path("address").asText(),
-                            agent.at("/status/swarm/nodeId").asText()),
-                    agent.at("/status/interfaces")
-                            .valueStream()
-                            .flatMap(JsonNode::valueStream)
-                            .map(address -> address.asText().replaceFirst("/.*", ""))));
+                            agent.name(),
+                            agent.address(),
+                            agent.swarm().map(SwarmReport::nodeId).orElse("")),
+                    interfaces(agent).values().stream()
+                            .flatMap(List::stream)
+                            .map(address -> address.replaceFirst("/.*", ""))));
         }
         nodes.forEach(node -> hosts.add(Stream.of(node.hostname(), node.id(), node.address())));
         managers.forEach(
                 manager -> hosts.add(Stream.of(manager.hostname(), manager.id(), SwarmForecast.address(manager))));
-        cluster.path("agents")
-                .valueStream()
-                .flatMap(agent -> agent.at("/status/healing/witnesses").valueStream())
-                .forEach(witness -> hosts.add(Stream.of(
-                        witness.path("name").asText(), witness.path("address").asText())));
+        witnesses(cluster).forEach(witness -> hosts.add(Stream.of(witness.name(), witness.address())));
         // Fresh hosts often share a host name, which then identifies none of them.
         Set<String> ambiguous = new HashSet<>(Set.of("", "0.0.0.0", "127.0.0.1"));
         ambiguous.addAll(
@@ -118,13 +153,12 @@ final class Loss {
     }
 
     /** A network is known by its prefix, and by the name of each interface on it. */
-    private static Map<String, Set<IpPrefix>> networks(JsonNode cluster) {
+    private static Map<String, Set<IpPrefix>> networks(ClusterReport cluster) {
         Map<String, Set<IpPrefix>> networks = new TreeMap<>();
-        for (JsonNode agent : cluster.path("agents")) {
-            agent.at("/status/interfaces")
-                    .forEachEntry((name, addresses) -> addresses
-                            .valueStream()
-                            .flatMap(address -> parse(address.asText()))
+        for (ClusterReport.Agent agent : cluster.agents()) {
+            interfaces(agent)
+                    .forEach((name, addresses) -> addresses.stream()
+                            .flatMap(LostNames::parse)
                             .map(address -> IpPrefix.containing(address.address(), address.prefixLength()))
                             .forEach(prefix -> {
                                 networks.computeIfAbsent(name, _ -> new HashSet<>())
