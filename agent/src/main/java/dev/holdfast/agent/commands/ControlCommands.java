@@ -1,6 +1,5 @@
 package dev.holdfast.agent.commands;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.address.AddressPermit;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.config.HoldfastConfig;
@@ -12,7 +11,6 @@ import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.heal.SwarmSupervisor;
 import dev.holdfast.agent.peers.Membership;
 import dev.holdfast.agent.status.ClusterReport;
-import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.agent.views.StatusViews;
 import dev.holdfast.agent.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.whatif.WhatIf;
@@ -22,8 +20,6 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.net.IpAddress;

@@ -72,7 +72,7 @@ class PeerCodecTest {
     static Stream<PeerReply> replies() {
         return Stream.of(
                 new PeerReply.Report(REPORT),
-                new PeerReply.Forecast(PeerReply.Forecast.Kind.FORCE, Reason.QUORUM_LOST, "why", 30, null, null),
+                new PeerReply.Forecast(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST, "why", 30, null, null),
                 new PeerReply.Reached(true),
                 new PeerReply.Promised(8, "node", true),
                 new PeerReply.NotPromised("stale-copy", "", 9),

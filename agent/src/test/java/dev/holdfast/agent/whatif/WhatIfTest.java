@@ -228,8 +228,8 @@ class WhatIfTest {
     private PeerReply answer(Loss loss) {
         asked.add(loss);
         return loss.witnesses().isEmpty() && loss.cutOff().isEmpty()
-                ? new PeerReply.Forecast(PeerReply.Forecast.Kind.FORCE, Reason.QUORUM_LOST, "", 30, null, null)
-                : new PeerReply.Forecast(PeerReply.Forecast.Kind.REFUSE, Reason.WITNESS_SILENT, "", 30, null, null);
+                ? new PeerReply.Forecast(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST, "", 30, null, null)
+                : new PeerReply.Forecast(PeerReply.Forecast.Verdict.REFUSE, Reason.WITNESS_SILENT, "", 30, null, null);
     }
 
     private static String text(JsonNode forecast) {

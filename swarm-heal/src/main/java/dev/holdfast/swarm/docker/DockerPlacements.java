@@ -12,38 +12,20 @@ import com.github.dockerjava.api.model.SwarmNodeEngineDescription;
 import com.github.dockerjava.api.model.SwarmNodePlatform;
 import com.github.dockerjava.api.model.SwarmNodeResources;
 import com.github.dockerjava.api.model.SwarmNodeSpec;
-import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode.Traits;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Reads {@link Placements} from the engine's HTTP API. */
-public final class DockerPlacements {
-
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+/** Reads what {@link Placements} needs from the engine's services and nodes. */
+final class DockerPlacements {
 
     private DockerPlacements() {}
-
-    /** Blocks for some seconds at most. Only a manager with a leader answers. */
-    public static ApiReply<Placements> read(EngineClient client) {
-        return read(new DockerApi(client, TIMEOUT));
-    }
-
-    static ApiReply<Placements> read(DockerApi api) {
-        return api.list("/services", EngineService.class, DockerServiceGateway::service)
-                .then(services -> DockerServiceGateway.tasks(api, DockerApi.filter("desired-state", "running"))
-                        .map(tasks -> new Workload(services, tasks, false)))
-                .then(workload -> api.list("/nodes", SwarmNode.class, DockerSwarmGateway::node)
-                        .map(nodes -> Placements.of(workload, nodes)));
-    }
 
     static SwarmService.Template template(EngineService service) {
         List<String> architectures = orEmpty(service.placement().getPlatforms()).stream()

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Question;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** What keeps this host from healing, however long it waits. Findings, the report and the choice of a healer share it. */
 public final class Obstacles {
-    /** No election and no start of a node takes so long. */
+    /** No election, no start of a node and no write takes so long. */
     private static final Duration STUCK_AFTER = Duration.ofMinutes(2);
 
     private static final List<Condition> OF_THIS_HOST =
@@ -25,11 +26,7 @@ public final class Obstacles {
 
     /** {@return those of a manager that runs, besides a {@link Diagnosis}} They can be known while there is a leader. */
     public static List<Plan> ofManager(World world) {
-        Stream<Plan> folder = world
-                .answer(new Question.Disk())
-                .filter(disk -> disk.state() == Storage.State.UNUSABLE)
-                .<Plan>map(disk -> new Plan.Refuse(Reason.STATE_NOT_SAVED, disk.detail()))
-                .stream();
+        Stream<Plan> folder = Stream.ofNullable(ofFolder(world));
         return Stream.concat(
                         folder,
                         OF_THIS_HOST.stream().flatMap(condition -> Stream.ofNullable(condition.objection(world))))
@@ -62,5 +59,17 @@ public final class Obstacles {
                                         && !world.memory().tasks().nodeId().equals(world.nodeId())
                                 ? Reason.DATA_UNKNOWN
                                 : null);
+    }
+
+    private static @Nullable Plan ofFolder(World world) {
+        Timed<Storage> disk = world.answers().to(new Question.Disk()).orElse(null);
+        Timed<Engine.Reading> poll = world.engine().poll();
+        Moment checked = disk == null ? world.timers().started() : disk.seen();
+        if (poll != null && !checked.isWithin(STUCK_AFTER, poll.seen())) {
+            return new Plan.Refuse(Reason.STATE_NOT_SAVED, "its disk hangs");
+        }
+        return disk != null && disk.value().state() == Storage.State.UNUSABLE
+                ? new Plan.Refuse(Reason.STATE_NOT_SAVED, disk.value().detail())
+                : null;
     }
 }

@@ -145,7 +145,7 @@ public sealed interface PeerReply {
      * @param asks the agent that it would leave it to; null if none
      */
     record Forecast(
-            Kind kind,
+            Verdict kind,
             Reason reason,
             String explanation,
             long afterSeconds,
@@ -153,7 +153,7 @@ public sealed interface PeerReply {
             @Nullable String asks)
             implements PeerReply {
         /** As {@code heal status} names plans. */
-        public enum Kind implements LabelledEnum {
+        public enum Verdict implements LabelledEnum {
             FORCE,
             WOULD_FORCE,
             REFUSE,

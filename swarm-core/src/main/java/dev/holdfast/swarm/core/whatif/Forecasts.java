@@ -83,13 +83,13 @@ public final class Forecasts {
                 : new Plan.Refuse(Reason.NO_MAJORITY, "agents left: " + agents.votes() + " of " + agents.members());
     }
 
-    private static Forecast.Kind kind(Plan plan) {
+    private static Forecast.Verdict kind(Plan plan) {
         return switch (plan) {
-            case Plan.Act _ -> Forecast.Kind.FORCE;
-            case Plan.Would _ -> Forecast.Kind.WOULD_FORCE;
-            case Plan.Refuse _ -> Forecast.Kind.REFUSE;
-            case Plan.Nothing _ -> Forecast.Kind.NOTHING_TO_DO;
-            case Plan.Wait _ -> Forecast.Kind.UNKNOWN;
+            case Plan.Act _ -> Forecast.Verdict.FORCE;
+            case Plan.Would _ -> Forecast.Verdict.WOULD_FORCE;
+            case Plan.Refuse _ -> Forecast.Verdict.REFUSE;
+            case Plan.Nothing _ -> Forecast.Verdict.NOTHING_TO_DO;
+            case Plan.Wait _ -> Forecast.Verdict.UNKNOWN;
         };
     }
 }

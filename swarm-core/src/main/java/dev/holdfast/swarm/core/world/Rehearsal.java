@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.Loss;
 import dev.holdfast.swarm.core.time.Moment;
 import java.util.HashSet;
@@ -38,6 +39,7 @@ public record Rehearsal(World real, Loss loss, World world) {
                 .toList();
         return after(new Observation.Tick(
                         now, new Hosts(hosts.off(), hosts.configured(), left, hosts.counted(), hosts.byAddress())))
+                .ask(new Question.Disk())
                 .ask(new Question.Poll());
     }
 
@@ -146,6 +148,7 @@ public record Rehearsal(World real, Loss loss, World world) {
                 now.serving(),
                 now.unnamedVolumes(),
                 now.obstacle(),
-                null);
+                null,
+                ForceNews.NONE);
     }
 }

@@ -331,7 +331,7 @@ class ConditionsTest {
                     s.expect(199, "wait boot-grace").heals(1, 1);
                 }),
                 new Story("an agent that starts later", 2, s -> {
-                    s.lose(2).a.uptime = Duration.ofSeconds(300);
+                    s.lose(2).a.uptime = Duration.ofMinutes(5);
                     s.a.restart();
                     s.heals(1, 31);
                 }),

@@ -82,7 +82,7 @@ class ForecastsTest {
                 }),
                 new Story("observe", 2, s -> {
                     s.a.policy(HealMode.OBSERVE);
-                    assertThat(ofA(s).kind()).isEqualTo(PeerReply.Forecast.Kind.WOULD_FORCE);
+                    assertThat(ofA(s).kind()).isEqualTo(PeerReply.Forecast.Verdict.WOULD_FORCE);
                 }),
                 new Story("too few agents to promise", 2, s -> {
                     s.a.policy(HealMode.QUORUM);
@@ -124,7 +124,7 @@ class ForecastsTest {
     void aWorkerAsMasterAsksTheManager() {
         Site s = new Site(2, 1).pass(2);
         assertThat(forecast(s.node(3), second("a3"), null).asks()).isEqualTo("a1");
-        assertThat(forecast(s.a, second("a3"), "a3").kind()).isEqualTo(PeerReply.Forecast.Kind.FORCE);
+        assertThat(forecast(s.a, second("a3"), "a3").kind()).isEqualTo(PeerReply.Forecast.Verdict.FORCE);
     }
 
     private static Loss second(String master) {
@@ -149,7 +149,7 @@ class ForecastsTest {
 
     private static void healsAfter(Site s, int seconds) {
         assertThat(ofA(s))
-                .returns(PeerReply.Forecast.Kind.FORCE, PeerReply.Forecast::kind)
+                .returns(PeerReply.Forecast.Verdict.FORCE, PeerReply.Forecast::kind)
                 .returns((long) seconds, PeerReply.Forecast::afterSeconds);
         s.lose(2).pass(seconds - 1).heals(1, 2);
     }

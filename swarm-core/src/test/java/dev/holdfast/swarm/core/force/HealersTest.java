@@ -17,8 +17,10 @@ import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
+import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -296,5 +298,12 @@ class HealersTest {
         s.a.restart();
         s.a.lastIndex = lastIndex;
         assertThat(s.pass(700).forces()).hasSize(forces);
+    }
+
+    @Test
+    void aDiskThatHangsIsAnObstacle() {
+        Site s = Site.of(2);
+        s.a.scene.tick(Duration.ofMinutes(2)).engine(NO_LEADER);
+        assertThat(Obstacles.first(s.a.world())).isEqualTo(Reason.STATE_NOT_SAVED);
     }
 }
