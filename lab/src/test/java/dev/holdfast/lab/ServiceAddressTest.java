@@ -138,13 +138,17 @@ class ServiceAddressTest {
         awaitStatus(agents.getFirst(), "address-label-misplaced");
 
         if (Browser.isInstalled()) {
-try (Browser browser = Browser.start(manager.host())) {
- browser.open("http://127.0.0.1:9651/");
- Await.until("the address on the page", SOON, () -> Stream.of(ADDRESS, Examples.NGINX, "m1, m2 and w1").allMatch(browser.text("#addresses")::contains));
-}
-}
+            try (Browser browser = Browser.start(manager.host())) {
+                browser.open("http://127.0.0.1:9651/");
+                Await.until(
+                        "the address on the page",
+                        SOON,
+                        () -> Stream.of(ADDRESS, Examples.NGINX, "m1, m2 and w1")
+                                .allMatch(browser.text("#addresses")::contains));
+            }
+        }
 
-// Each of up to three moves can cut the request that is under way.
+        // Each of up to three moves can cut the request that is under way.
         assertThat(site.update().failed()).isLessThanOrEqualTo(3);
         assertThat(site.client().page()).endsWith(" sees " + Lab.GATEWAY);
         assertThat(site.drain().failed()).isLessThanOrEqualTo(1);

@@ -40,7 +40,7 @@ final class SwarmProbe implements Probe {
 
     private static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
-    /** The healer polls every 2 s. */
+    /** While the engine is in trouble, the healer polls every 2 s. */
     private static final Duration POLL_OVERDUE = Duration.ofSeconds(3);
 
     private final String name;
