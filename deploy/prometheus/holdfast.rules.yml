@@ -200,7 +200,7 @@ groups:
       # What the two rules above miss: a node that is down or that the leader never hears, or an engine that does not list its services.
       - alert: HoldfastServicesNotWhole
         expr: >
-          max by (job) (holdfast_problem{code=~"services-not-whole|services-unknown"}) > 0
+          max by (job) (holdfast_problem{code=~"node-down|services-not-whole|services-unknown"}) > 0
           unless max by (job) (holdfast_swarm_services_missing) > 0
           unless max by (job) (holdfast_swarm_service_faults) > 0
         for: 10m

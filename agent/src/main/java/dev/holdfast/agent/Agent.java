@@ -155,7 +155,7 @@ public final class Agent {
         this.views = new StatusViews(this::status, () -> this.config, this::otherAgents, this::members);
         this.statusFeed = new StatusPageFeed(views);
         this.streams = new ServerSentEvents(statusFeed);
-        this.pages = new HttpPages(views, statusFeed, () -> this.config, () -> applied);
+        this.pages = new HttpPages(views, statusFeed, () -> this.config, this::isAlive, () -> applied);
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, this::scriptsMayForce);
         this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish, notifier::rivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
@@ -470,9 +470,7 @@ public final class Agent {
     }
 
     private List<InetAddress> rivals() {
-        return status().stream()
-                .flatMap(status -> status.instances().stream())
-                .map(AgentStatus.Instance::vrrp)
+        return instances().orElse(List.of()).stream()
                 .flatMap(vrrp -> vrrp.rival().stream()
                         .map(rival -> ClusterHost.onLink(rival, vrrp.spec().interfaceName())))
                 .distinct()
@@ -490,6 +488,19 @@ public final class Agent {
     private boolean isHttpOpen() {
         HttpApi api = http;
         return api == null || api.address() != null;
+    }
+
+    /** {@return whether the event loop answers} A fault in healing must not get the agent killed. */
+    boolean isAlive() {
+        return instances().isPresent();
+    }
+
+    private Optional<List<InstanceStatus>> instances() {
+        return engine.status()
+                .thenApply(Optional::of)
+                .exceptionally(_ -> Optional.empty())
+                .completeOnTimeout(Optional.empty(), STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
     }
 
     /** Takes a snapshot of the whole agent. Empty if the event loop does not answer within a second. */

@@ -51,8 +51,8 @@ final class AgentSignalLoop {
         HeapTrimmer.start(agent::advertisesSlowly);
         SystemdNotifier systemd =
                 SystemdNotifier.of(System.getenv(), ProcessHandle.current().pid());
-        try (SystemdWatchdog watchdog = SystemdWatchdog.start(
-                systemd, () -> agent.status().isPresent(), () -> SystemdStatusLine.of(agent.roles()))) {
+        try (SystemdWatchdog watchdog =
+                SystemdWatchdog.start(systemd, agent::isAlive, () -> SystemdStatusLine.of(agent.roles()))) {
             agent.setChangeListener(watchdog::changed);
             systemd.ready();
             handleSignals(agent, requests, systemd, watchdog);

@@ -2,6 +2,7 @@ package dev.holdfast.agent;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -60,6 +61,15 @@ class ArchitectureTest {
                         "dev.holdfast.agent.http..",
                         "dev.holdfast.agent.control..",
                         "dev.holdfast.agent.notify.."),
+                noClasses()
+                        .that()
+                        .resideInAPackage("dev.holdfast.agent..")
+                        .and()
+                        .haveNameNotMatching(".*Codec(\\$.*)?")
+                        .should()
+                        .dependOnClassesThat()
+                        .areAssignableTo(JsonNode.class)
+                        .because("data has types"),
                 only("picocli..", "dev.holdfast.agent.cli.."),
                 only("com.typesafe.config..", "dev.holdfast.agent.config.."),
                 only("io.micrometer..", "dev.holdfast.agent.metrics.."),

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class ViewsAgreeTest {
     private static final Duration SOON = Duration.ofSeconds(60);
-    private static final Pattern PRINTED = Pattern.compile("(?m)^(?:error|warning): .* \\[([a-z-]+)]$");
+    private static final Pattern PRINTED = Pattern.compile("(?m)^(?:error|warning|  also): .* \\[([a-z-]+)]$");
     private static final Pattern COUNTED = Pattern.compile("(?m)^holdfast_problem\\{code=\"([a-z-]+)\".*} [1-9]");
 
     /** Waits until all four views show exactly these problems. Each host counts its own in the metrics, so all are scraped. */
@@ -36,6 +36,11 @@ class ViewsAgreeTest {
                 SOON,
                 () -> codes(COUNTED, agents.stream().map(AgentProcess::metrics).collect(Collectors.joining())),
                 expected);
+        Await.untilEqual(
+                "one entry for one fault",
+                SOON,
+                () -> asked.cluster().path("problems").size(),
+                Math.min(1, problems.length));
         Await.untilEqual("status", SOON, () -> codes(PRINTED, asked.command("status")), expected);
         Await.untilEqual(
                 "doctor", SOON, () -> codes(PRINTED, asked.tryCommand("doctor").out()), expected);
@@ -110,7 +115,7 @@ class ViewsAgreeTest {
             assertAllViewsSay(agents);
 
             trial.manager(1).host().link().cut();
-            assertAllViewsSay(agents.subList(0, 2), "host-silent", "no-manager-may-fail", "services-not-whole");
+            assertAllViewsSay(agents.subList(0, 2), "host-silent", "no-manager-may-fail", "node-down");
 
             trial.manager(2).host().link().cut();
             last.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
@@ -119,7 +124,7 @@ class ViewsAgreeTest {
             trial.cluster().gateway().link().cut();
             trial.configure(trial.manager(3), "");
             last.awaitRefusal("witness-silent", SwarmTrial.RAFT);
-            assertAllViewsSay(List.of(last), "host-silent", "nobody-takes-over", "swarm-no-leader");
+            assertAllViewsSay(List.of(last), "host-silent", "nobody-takes-over", "swarm-no-leader", "healing-blocked");
             assertThat(last.command("status"))
                     .contains("m1 is not responding", "m2 is not responding", "2 of 3 hosts", "witness")
                     .doesNotContain("rpc error");

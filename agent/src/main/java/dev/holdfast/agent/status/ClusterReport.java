@@ -125,4 +125,9 @@ public record ClusterReport(
     public Stream<Finding> findings() {
         return problems.stream().flatMap(Finding::withItsEffects);
     }
+
+    /** {@return those that only a comparison of the hosts shows} */
+    public List<Finding> betweenHosts() {
+        return findings().filter(found -> found.host().isEmpty()).toList();
+    }
 }

@@ -220,10 +220,12 @@ public final class HealText {
 
     private static String lastForce(SwarmReport swarm, Instant now) {
         SwarmReport.LastForce last = swarm.lastForce();
+        String foreign =
+                swarm.foreignForce() == null ? null : swarm.foreignForce().text();
         return last == null
-                ? "none on record"
+                ? Objects.requireNonNullElse(foreign, "none on record")
                 : "the last one " + span(last.at(), now) + " ago: "
-                        + last.result().label();
+                        + last.result().label() + after("; ", foreign);
     }
 
     private static String diagnosis(SwarmReport.@Nullable Sickness it) {

@@ -19,6 +19,7 @@ import dev.holdfast.swarm.core.force.Attempts;
 import dev.holdfast.swarm.core.force.Conditions;
 import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -74,6 +75,7 @@ public record SwarmReport(
         @JsonInclude(NON_NULL) @Nullable Sickness diagnosis,
         List<Requirement> conditions,
         @Nullable LastForce lastForce,
+        @JsonInclude(NON_NULL) @Nullable ForeignForce foreignForce,
         Map<Result, Long> forces,
         Map<String, Long> refusals,
         List<Asked> witnesses,
@@ -261,6 +263,7 @@ public record SwarmReport(
                         .last(Action.FORCE)
                         .map(last -> new LastForce(last.ended().wall(), last.result()))
                         .orElse(null),
+                world.memory().foreignForce(),
                 healing.results(Action.FORCE),
                 refusals.keySet().stream().collect(Collectors.toMap(Reason::label, refusals::get)),
                 world.settings().heal().askedWitnesses().stream()

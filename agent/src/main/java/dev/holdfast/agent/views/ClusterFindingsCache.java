@@ -48,12 +48,7 @@ public final class ClusterFindingsCache implements Supplier<Optional<List<Findin
     }
 
     private Result refresh() throws Exception {
-        Result result = new Result(
-                cluster.call()
-                        .findings()
-                        .filter(found -> found.host().isEmpty())
-                        .toList(),
-                System.nanoTime());
+        Result result = new Result(cluster.call().betweenHosts(), System.nanoTime());
         latest = result;
         return result;
     }

@@ -15,13 +15,19 @@ public final class HttpPages implements Pages {
 
     private final StatusViews views;
     private final StatusPageFeed statusFeed;
+    private final BooleanSupplier alive;
     private final BooleanSupplier ready;
     private final Supplier<HoldfastConfig> config;
     private @Nullable AgentMetrics meters;
 
     /** @param ready whether the engine runs what is configured */
     public HttpPages(
-            StatusViews views, StatusPageFeed statusFeed, Supplier<HoldfastConfig> config, BooleanSupplier ready) {
+            StatusViews views,
+            StatusPageFeed statusFeed,
+            Supplier<HoldfastConfig> config,
+            BooleanSupplier alive,
+            BooleanSupplier ready) {
+        this.alive = alive;
         this.views = views;
         this.statusFeed = statusFeed;
         this.ready = ready;
@@ -46,9 +52,7 @@ public final class HttpPages implements Pages {
 
     @Override
     public Page health() {
-        return views.snapshot().isPresent()
-                ? new Page(200, TEXT, "ok\n")
-                : new Page(503, TEXT, EVENT_LOOP_UNRESPONSIVE + "\n");
+        return alive.getAsBoolean() ? new Page(200, TEXT, "ok\n") : new Page(503, TEXT, EVENT_LOOP_UNRESPONSIVE + "\n");
     }
 
     @Override

@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
 
+    /** With very many adverts, needless garbage could delay them. */
+    private static final Duration BUSY_LOG_INTERVAL = Duration.ofMinutes(1);
+
     private final Supplier<Optional<AgentStatus>> snapshots;
     private final Supplier<HoldfastConfig> config;
     private final Supplier<MemberList> members;
@@ -131,11 +134,12 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     }
 
     private void logFindings() {
-        FindingLog log = new FindingLog();
+        FindingLog log =
+                new FindingLog(() -> all().map(ClusterReport::betweenHosts).orElse(List.of()));
         try {
             while (true) {
-                Thread.sleep(LOG_INTERVAL);
-                snapshot().map(HostFindings::of).ifPresent(log::update);
+                Thread.sleep(config.get().vrrp().isBusy() ? BUSY_LOG_INTERVAL : LOG_INTERVAL);
+                snapshot().ifPresent(status -> log.update(HostFindings.of(status), status.peers()));
             }
         } catch (InterruptedException e) {
             // The agent is stopping.

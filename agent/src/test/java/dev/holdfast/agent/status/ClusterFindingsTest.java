@@ -291,4 +291,21 @@ class ClusterFindingsTest {
                 .contains("none known");
         assertThat(Reports.cluster(all, NOW).addresses().getFirst().next()).isNull();
     }
+
+    @Test
+    void aSplitSwarmIsOneFaultAndNoHostThatAnswersIsCalledDown() {
+        String host = """
+                {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s", "text": "node cube%2$s is down"}],
+                 "swarm": {"enabled": true, "nodeId": "%1$s", "managers": [{"id": "%1$s", "leader": true}],
+                           "nodes": [{"hostname": "cube%2$s", "address": "10.0.0.%2$s"}]}}""";
+        ClusterReport all = Reports.cluster(
+                Reports.parse("{\"agents\": [{\"self\": true, \"status\": %s}, {\"status\": %s}]}"
+                        .formatted(host.formatted(1, 2), host.formatted(2, 1))),
+                NOW);
+
+        assertThat(all.problems()).extracting(Finding::key).containsExactly("two-leaders/swarm");
+        assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
+                .contains("\n  also: 2 says: the Swarm's leader does not hear Docker on 1 [node-down]\n")
+                .doesNotContain("is down");
+    }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -28,5 +29,14 @@ class HealTextTest {
                                 Instant.EPOCH.plusSeconds(ageSeconds))
                         .lines())
                 .startsWith("Swarm: HAS_LEADER", secondLine);
+    }
+
+    @Test
+    void aForceBySomebodyElseIsOnRecord() {
+        JsonNode swarm = Reports.swarm(Reports.parse("{\"foreignForce\": {\"host\": \"b\"}}"));
+        assertThat(HealText.status(
+                        new HealReport(Reports.read(swarm, SwarmReport.class), null, List.of()), Instant.EPOCH))
+                .contains("somebody else forced a new cluster on b")
+                .doesNotContain("none on record");
     }
 }

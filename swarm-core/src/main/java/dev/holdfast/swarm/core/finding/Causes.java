@@ -21,9 +21,12 @@ public final class Causes {
     }
 
     private record Row(Set<Code> causes, Reach reach, Set<Code> effects) {
+        Row(Set<Code> causes, Reach reach, Code... effects) {
+            this(causes, reach, Set.of(effects));
+        }
+
         boolean links(Finding cause, Finding effect) {
             return causes.contains(cause.code())
-                    && effects.contains(effect.code())
                     && switch (reach) {
                         case ALL -> true;
                         case WHOLE_SWARM -> cause.subject().equals(Finding.SWARM);
@@ -33,51 +36,53 @@ public final class Causes {
         }
     }
 
-    private static final Set<Code> NODE_FAULTS =
+    private static final Set<Code> ENGINE = Set.of(Code.DOCKER_DOWN, Code.SWARM_NODE_SICK, Code.SWARM_NO_LEADER);
+    private static final Set<Code> HOST =
             Set.of(Code.HOST_SILENT, Code.DOCKER_DOWN, Code.SWARM_NODE_SICK, Code.SWARM_NO_LEADER);
+    private static final Set<Code> SPLIT = Set.of(Code.TWO_LEADERS, Code.CHANGES_MAY_BE_DROPPED, Code.SWARM_NO_LEADER);
 
-    private static final Set<Code> LACK_OF_NODES =
-            Set.of(Code.NO_MANAGER_MAY_FAIL, Code.SERVICES_NOT_WHOLE, Code.SERVICES_UNKNOWN, Code.SERVICE_UNREACHED);
+    /** What a Swarm shows that lacks a node. */
+    private static final Set<Code> LACK = Set.of(
+            Code.NO_MANAGER_MAY_FAIL,
+            Code.SERVICES_NOT_WHOLE,
+            Code.SERVICES_UNKNOWN,
+            Code.SERVICE_UNREACHED,
+            Code.WAITS_FOR_HOST,
+            Code.NODE_PAUSED,
+            Code.DATA_PINNED,
+            Code.REPAIR_REFUSED);
 
     /** The first row that fits names the cause. */
     private static final List<Row> TABLE = List.of(
-            new Row(NODE_FAULTS, Reach.SAME_SUBJECT, Set.of(Code.NODE_DOWN, Code.NETWORK_BROKEN)),
-            new Row(Set.of(Code.SWARM_NODE_SICK), Reach.SAME_SUBJECT, Set.of(Code.DOCKER_DOWN, Code.SWARM_NO_LEADER)),
-            new Row(
-                    Set.of(Code.DOCKER_DOWN, Code.SWARM_NODE_SICK, Code.SWARM_NO_LEADER),
-                    Reach.SAME_HOST,
-                    Set.of(Code.TASK_FROZEN, Code.TASK_NOT_GUARDED, Code.REPAIR_REFUSED)),
-            new Row(
-                    Set.of(Code.TWO_LEADERS),
-                    Reach.ALL,
-                    Set.of(Code.NODE_DOWN, Code.NETWORK_BROKEN, Code.SWARM_NO_LEADER, Code.REPAIR_REFUSED)),
-            new Row(Set.of(Code.NODE_DOWN), Reach.ALL, Set.of(Code.WAITS_FOR_HOST, Code.NODE_PAUSED, Code.DATA_PINNED)),
-            new Row(Set.of(Code.WAITS_FOR_HOST), Reach.SAME_SUBJECT, Set.of(Code.SERVICES_NOT_WHOLE)),
-            // The lost hosts come first in time. But one entry for each would hide what matters.
-            new Row(
-                    Set.of(Code.SWARM_NO_LEADER),
-                    Reach.WHOLE_SWARM,
-                    Set.of(Code.HOST_SILENT, Code.DOCKER_DOWN, Code.NODE_DOWN, Code.HEALING_BLOCKED, Code.TASK_FROZEN)),
-            new Row(Set.of(Code.TWO_LEADERS, Code.NODE_DOWN), Reach.ALL, LACK_OF_NODES),
-            new Row(Set.of(Code.SWARM_NO_LEADER), Reach.WHOLE_SWARM, LACK_OF_NODES),
-            new Row(NODE_FAULTS, Reach.ALL, Set.of(Code.NO_MANAGER_MAY_FAIL, Code.SERVICES_UNKNOWN)),
-            new Row(Set.of(Code.SERVICES_NOT_WHOLE, Code.SERVICE_UNREACHED), Reach.ALL, Set.of(Code.PORTS_SILENT)),
-            new Row(Set.of(Code.ADDRESS_LABEL_MISPLACED), Reach.ALL, Set.of(Code.ADDRESS_NOT_SERVED)),
-            new Row(Set.of(Code.NETWORK_BROKEN), Reach.ALL, Set.of(Code.SERVICE_UNREACHED)),
-            new Row(Set.of(Code.SERVICES_NOT_WHOLE), Reach.SAME_SUBJECT, Set.of(Code.SERVICE_UNREACHED)),
-            new Row(
-                    Set.of(Code.DOCKER_DOWN, Code.SWARM_NODE_SICK, Code.SWARM_NO_LEADER),
-                    Reach.SAME_HOST,
-                    Set.of(Code.INSTANCE_FAULT)),
-            new Row(
-                    Set.of(Code.DOCKER_DOWN),
-                    Reach.ALL,
-                    Set.of(Code.DOCKER_SOCKET_MISSING, Code.DOCKER_SOCKET_REFUSED)),
+            // One host.
+            new Row(HOST, Reach.SAME_SUBJECT, Code.NODE_DOWN, Code.NETWORK_BROKEN),
+            new Row(Set.of(Code.SWARM_NODE_SICK), Reach.SAME_SUBJECT, Code.DOCKER_DOWN, Code.SWARM_NO_LEADER),
+            new Row(ENGINE, Reach.SAME_HOST, Code.TASK_FROZEN, Code.TASK_NOT_GUARDED),
+            new Row(ENGINE, Reach.SAME_HOST, Code.INSTANCE_FAULT, Code.REPAIR_REFUSED, Code.HEALING_BLOCKED),
+            new Row(Set.of(Code.DOCKER_DOWN), Reach.ALL, Code.DOCKER_SOCKET_MISSING, Code.DOCKER_SOCKET_REFUSED),
+            // The Swarm. The lost hosts come first in time, but one entry for each would hide what matters.
+            new Row(SPLIT, Reach.WHOLE_SWARM, Code.HOST_SILENT, Code.DOCKER_DOWN, Code.SWARM_NO_LEADER),
+            new Row(SPLIT, Reach.WHOLE_SWARM, Code.NODE_DOWN, Code.NETWORK_BROKEN, Code.TASK_FROZEN),
+            new Row(SPLIT, Reach.WHOLE_SWARM, Code.HEALING_BLOCKED),
+            new Row(SPLIT, Reach.WHOLE_SWARM, LACK),
+            new Row(Set.of(Code.TWO_LEADERS), Reach.ALL, Code.FORCED_BY_OTHERS, Code.CHANGES_MAY_BE_DROPPED),
+            new Row(Set.of(Code.NODE_DOWN), Reach.ALL, LACK),
+            new Row(HOST, Reach.ALL, Code.NO_MANAGER_MAY_FAIL, Code.SERVICES_UNKNOWN),
+            // Services.
+            new Row(Set.of(Code.NETWORK_BROKEN), Reach.ALL, Code.SERVICE_UNREACHED, Code.REPAIR_REFUSED),
+            new Row(Set.of(Code.WAITS_FOR_HOST), Reach.SAME_SUBJECT, Code.SERVICES_NOT_WHOLE),
+            new Row(Set.of(Code.SERVICES_NOT_WHOLE), Reach.SAME_SUBJECT, Code.SERVICE_UNREACHED),
+            new Row(Set.of(Code.SERVICE_UNREACHED), Reach.ALL, Code.REPAIR_REFUSED),
+            // Addresses.
+            new Row(Set.of(Code.SERVICES_NOT_WHOLE, Code.SERVICE_UNREACHED), Reach.ALL, Code.PORTS_SILENT),
+            new Row(Set.of(Code.ADDRESS_LABEL_MISPLACED), Reach.ALL, Code.ADDRESS_NOT_SERVED),
             new Row(
                     Set.of(Code.TWO_MASTERS),
                     Reach.ALL,
-                    Set.of(Code.ADDRESS_CONFLICT, Code.ADVERTS_REFUSED, Code.ADVERTS_REWRITTEN)),
-            new Row(Set.of(Code.HOST_SILENT, Code.INSTANCE_FAULT), Reach.ALL, Set.of(Code.NOBODY_TAKES_OVER)));
+                    Code.ADDRESS_CONFLICT,
+                    Code.ADVERTS_REFUSED,
+                    Code.ADVERTS_REWRITTEN),
+            new Row(Set.of(Code.HOST_SILENT, Code.INSTANCE_FAULT), Reach.ALL, Code.NOBODY_TAKES_OVER));
 
     private Causes() {}
 
@@ -109,7 +114,9 @@ public final class Causes {
     /** Without a cause, a finding joins an earlier one of its code and subject: the same hook that fails on all hosts is one fault. */
     private static Stream<Finding> possibleCauses(Finding effect, List<Finding> all) {
         return Stream.concat(
-                TABLE.stream().flatMap(row -> all.stream().filter(cause -> row.links(cause, effect))),
+                TABLE.stream()
+                        .filter(row -> row.effects().contains(effect.code()))
+                        .flatMap(row -> all.stream().filter(cause -> row.links(cause, effect))),
                 all.stream()
                         .takeWhile(other -> !other.equals(effect))
                         .filter(other -> other.code() == effect.code()

@@ -1,13 +1,19 @@
 package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** All that healing finds wrong. */
 public final class Findings {
+    /** Most refusals end with the election or restart that caused them. */
+    private static final Duration LASTING = Duration.ofMinutes(1);
+
     private Findings() {}
 
     /** {@return the findings of each area, on the host of that name} */
@@ -20,6 +26,19 @@ public final class Findings {
         all.addAll(DataFindings.of(world));
         all.addAll(ForceFindings.of(world));
         all.addAll(ManagerFindings.of(world));
+        round.plans().forEach((rule, plan) -> refusal(rule, plan, world).ifPresent(all::add));
         return all;
+    }
+
+    /** The force's refusal is part of the finding that there is no leader. */
+    private static Optional<Finding> refusal(Rules rule, Plan plan, World world) {
+        return Optional.ofNullable(world.timers().refusals().get(plan.reason()))
+                .filter(since ->
+                        rule != Rules.FORCE && plan instanceof Plan.Refuse && !since.isWithin(LASTING, world.now()))
+                .map(_ -> new Finding(
+                        Code.REPAIR_REFUSED,
+                        rule.label(),
+                        "Holdfast leaves a repair to you (" + rule.label() + "): " + plan.explanation(),
+                        "sudo holdfast heal status"));
     }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.gate;
 
 import dev.holdfast.swarm.core.address.AddressPolicy;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.rules.Watch;
 import dev.holdfast.swarm.core.world.Need;
@@ -11,10 +12,12 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BinaryOperator;
 
 /**
@@ -61,6 +64,12 @@ public record Round(World world, Map<Rules, Plan> plans, List<Plan.Act> wishes, 
 
     /** {@return what the world must learn from this round} */
     public Observation planned() {
-        return new Observation.Planned(needs.keySet(), wishes);
+        Set<Reason> refusals = EnumSet.noneOf(Reason.class);
+        for (Plan plan : plans.values()) {
+            if (plan instanceof Plan.Refuse) {
+                refusals.add(plan.reason());
+            }
+        }
+        return new Observation.Planned(needs.keySet(), wishes, refusals);
     }
 }

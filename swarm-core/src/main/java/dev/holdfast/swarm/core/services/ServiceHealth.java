@@ -90,7 +90,7 @@ public record ServiceHealth(
         List<CheckResult> checks = new ArrayList<>(TaskCheck.of(world, seen, all));
         seen.nodes().stream()
                 .filter(node -> !node.isReady())
-                .map(ServiceHealth::unready)
+                .map(node -> unready(node, node.id().equals(seen.nodeId())))
                 .forEach(checks::add);
         checks.addAll(NetworkCheck.of(world, seen));
         world.value(Question.Clients.ROUTINE).ifPresent(checks::addAll);
@@ -116,7 +116,7 @@ public record ServiceHealth(
         return checks;
     }
 
-    private static CheckResult unready(SwarmNode node) {
+    private static CheckResult unready(SwarmNode node, boolean self) {
         String name = "node " + node.hostname();
         return node.isUnknown()
                 ? new CheckResult(
@@ -125,7 +125,11 @@ public record ServiceHealth(
                         node.id(),
                         State.NOT_KNOWN_YET,
                         name + ", not known yet: the leader has not heard it")
-                : CheckResult.ofNode(Kind.NODE, node.id(), false, name + " is " + node.state());
+                : CheckResult.ofNode(
+                        Kind.NODE,
+                        node.id(),
+                        false,
+                        self ? "the leader does not hear " + name : name + " is " + node.state());
     }
 
     /** {@return whether anything was checked} */

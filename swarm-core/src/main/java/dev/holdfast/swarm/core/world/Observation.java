@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
 import java.util.List;
 import java.util.Optional;
@@ -58,7 +59,7 @@ public sealed interface Observation {
     record Recorded(History.Entry entry) implements Observation {}
 
     /** A round has found what the rules need to know, and what they want. */
-    record Planned(Set<Question.Key> needed, List<Plan.Act> wishes) implements Observation {}
+    record Planned(Set<Question.Key> needed, List<Plan.Act> wishes, Set<Reason> refusals) implements Observation {}
 
     /** An operator's {@code heal now} has come so far. */
     record Ordered(Order order) implements Observation {}

@@ -3,15 +3,19 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * For how long things have been as they are. All of it starts anew with the agent.
  *
  * @param wishes what the rules want, and since when without a break
+ * @param refusals why rules do nothing about a fault, and since when
  */
 public record Timers(
         Moment started,
@@ -20,6 +24,7 @@ public record Timers(
         Votes votes,
         Order order,
         List<Timed<Plan.Act>> wishes,
+        Map<Reason, Moment> refusals,
         Following following,
         SignsOfLife signs,
         NodeTimers nodes,
@@ -35,6 +40,7 @@ public record Timers(
                 Votes.NONE,
                 Order.NONE,
                 List.of(),
+                Map.of(),
                 Following.NONE,
                 SignsOfLife.NONE,
                 NodeTimers.start(now),
@@ -61,6 +67,7 @@ public record Timers(
                 votes.after(seen, world),
                 order.after(seen),
                 seen instanceof Observation.Planned planned ? wished(planned, world.now()) : wishes,
+                seen instanceof Observation.Planned planned ? refused(planned, world.now()) : refusals,
                 following.after(seen),
                 signs.after(seen, world),
                 nodes.after(seen),
@@ -82,5 +89,10 @@ public record Timers(
             when entry.result() != Result.RUNNING && entry.call().equals(putBack) -> null;
             default -> putBack;
         };
+    }
+
+    private Map<Reason, Moment> refused(Observation.Planned planned, Moment now) {
+        return planned.refusals().stream()
+                .collect(Collectors.toMap(reason -> reason, reason -> refusals.getOrDefault(reason, now)));
     }
 }

@@ -1,0 +1,48 @@
+package dev.holdfast.agent.views;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+class FindingLogTest {
+    @Test
+    void tellsComingAndGoingOnceAndAsksOthersOnlyInTrouble() {
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        Logger logger = (Logger) LoggerFactory.getLogger(FindingLog.class);
+        lines.start();
+        logger.addAppender(lines);
+        logger.setLevel(ch.qos.logback.classic.Level.INFO);
+        List<Finding> between = new ArrayList<>(List.of(new Finding(Code.TWO_LEADERS, "swarm", "split", "")));
+        FindingLog log = new FindingLog(() -> List.copyOf(between));
+        try {
+            IntStream.range(0, 20).forEach(_ -> log.update(List.of(), PeersStatus.OFF));
+            IntStream.range(0, 20)
+                    .forEach(i -> log.update(
+                            List.of(new Finding(Code.NODE_DOWN, "b", "down for " + i, "")), PeersStatus.OFF));
+            between.clear();
+            IntStream.range(0, 20).forEach(_ -> log.update(List.of(), PeersStatus.OFF));
+        } finally {
+            logger.detachAppender(lines);
+            logger.setLevel(null);
+        }
+        assertThat(lines.list)
+                .filteredOn(line ->
+                        line.getThreadName().equals(Thread.currentThread().getName()))
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .containsExactly(
+                        "Problem: down for 0 [node-down]",
+                        "Problem: split [two-leaders]",
+                        "Problem over: b [node-down]",
+                        "Problem over: swarm [two-leaders]");
+    }
+}
