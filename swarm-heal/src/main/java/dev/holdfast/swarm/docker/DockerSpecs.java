@@ -109,6 +109,9 @@ record DockerSpecs(DockerApi api) {
         if (network.path("Options") instanceof ObjectNode options) {
             options.remove("com.docker.network.driver.overlay.vxlanid_list");
         }
+        if (network.at("/ConfigFrom/Network").asText().isEmpty()) {
+            network.remove("ConfigFrom");
+        }
         // The leader fills in the driver and the subnet a moment later.
         if (text(network, "Driver").isEmpty()) {
             network.put("Driver", "overlay");

@@ -416,11 +416,11 @@ class OnceKeeperTest {
         frozen = true;
         witnessLost = true;
         lookAfter(8_000);
-        assertThat(keeper.status().getFirst().reason()).isEqualTo("once-witness-lost");
+        assertThat(keeper.status().getFirst().reason().label()).isEqualTo("once-witness-lost");
         witnessLost = false;
         managers.clear();
         lookAfter(1_000);
-        assertThat(keeper.status().getFirst().reason()).isEqualTo("once-cut-off");
+        assertThat(keeper.status().getFirst().reason().label()).isEqualTo("once-cut-off");
     }
 
     @Test

@@ -129,9 +129,11 @@ public record Absence(
         List<Lost> back = lost.stream()
                 .filter(one -> seen.node(one.id()).filter(SwarmNode::isHealthy).isPresent())
                 .toList();
-        Force force = back.isEmpty()
+        Force force = lost.isEmpty()
                 ? null
-                : reportedForce(back, world).or(() -> shownForce(back, seen)).orElse(null);
+                : reportedForce(back, seen, world)
+                        .or(() -> shownForce(seen, world))
+                        .orElse(null);
         if (force != null) {
             boolean living = thrownOut || force.at().isBefore(ledUntil) || (overruled != null && overruled.living());
             return new Absence(
@@ -172,7 +174,7 @@ public record Absence(
     }
 
     /** {@return the cluster's last force, if one of these made it while it was lost} The epoch tells an agent that started after it. */
-    private static Optional<Force> reportedForce(List<Lost> back, World world) {
+    private static Optional<Force> reportedForce(List<Lost> back, SwarmSnapshot seen, World world) {
         AgentReport last = null;
         long seconds = ownForce(world).map(Duration::toSeconds).orElse(Long.MAX_VALUE);
         for (AgentReport report : world.agents(Hosts.PRESENT)) {
@@ -183,7 +185,8 @@ public record Absence(
             }
         }
         for (Lost one : back) {
-            if (last != null && one.id().equals(last.nodeId())) {
+            // Only under the same leader is this the forced copy.
+            if (last != null && one.id().equals(last.nodeId()) && leads(last.leaderId(), seen)) {
                 Instant at = world.now().wall().minusSeconds(seconds);
                 return at.isAfter(one.since()) || last.lineage().epoch() > one.epoch()
                         ? Optional.of(new Force(one, at))
@@ -193,11 +196,15 @@ public record Absence(
         return Optional.empty();
     }
 
-    /** Without an agent there, a force still shows: the lost manager leads, and this one was thrown out of raft. */
-    private Optional<Force> shownForce(List<Lost> back, SwarmSnapshot seen) {
-        return back.stream()
-                .filter(one -> thrownOut && seen.leader().map(Manager::id).equals(Optional.of(one.id())))
-                .findFirst()
+    /** A force also shows without a report: this node was thrown out of raft, and now a lost manager leads, or the epoch is higher. */
+    private Optional<Force> shownForce(SwarmSnapshot seen, World world) {
+        return lost.stream()
+                .filter(one -> thrownOut && (leads(one.id(), seen) || highestEpoch(world) > one.epoch()))
+                .max(Comparator.comparing(one -> leads(one.id(), seen)))
                 .map(one -> new Force(one, one.since()));
+    }
+
+    private static boolean leads(String nodeId, SwarmSnapshot seen) {
+        return seen.leader().map(Manager::id).equals(Optional.of(nodeId));
     }
 }

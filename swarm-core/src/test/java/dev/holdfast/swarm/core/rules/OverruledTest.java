@@ -92,4 +92,12 @@ class OverruledTest {
         dropped = List.of();
         assertThat(told(scene)).isEmpty();
     }
+
+    @Test
+    void onlyTheForcedCopyIsComparedAlsoIfItsMakerIsAwayAgain() {
+        scene.pass(100).hears(forced(3, 40, 1)).leader(Nodes.of("L1 M2 M3"));
+        assertThat(told(scene)).isEmpty();
+        scene.engine(SwarmState.WORKER).silent("a3").pass(20).leader(Nodes.of("M1 L2 g3"));
+        assertThat(told(scene)).startsWith("A living quorum was overruled: host3");
+    }
 }
