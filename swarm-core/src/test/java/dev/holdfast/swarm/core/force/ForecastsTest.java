@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.Loss;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.whatif.Forecasts;
 import java.util.List;
@@ -141,8 +142,10 @@ class ForecastsTest {
 
     private static void blocked(Site s, String reason) {
         assertThat(ForceFindings.of(s.pass(2).a.world()))
-                .extracting(Finding::subject)
-                .containsExactly(reason);
+                .extracting(Finding::text)
+                .singleElement()
+                .asString()
+                .contains(LabelledEnum.parse(Reason.class, reason).text());
         assertThat(ofA(s).reason().label()).isEqualTo(reason);
         s.lose(2).expect(60, "refuse " + reason);
     }
