@@ -44,7 +44,7 @@ import java.util.function.Predicate;
 final class RestartEngine implements Rule {
 
     /** After this time Swarm has started the tasks again, so that every harm to them counts. */
-    private static final Duration TASKS_RETURN = Duration.ofSeconds(15);
+    static final Duration TASKS_RETURN = Duration.ofSeconds(15);
 
     /** A working engine joins the gossip of its networks right after it has opened its port. */
     private static final Duration GOSSIP_WITHIN = Duration.ofSeconds(5);

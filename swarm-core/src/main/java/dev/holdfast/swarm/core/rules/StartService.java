@@ -37,6 +37,9 @@ final class StartService implements Rule {
         if (all == null || left.isEmpty()) {
             return Plan.allWell();
         }
+        if (mayStopAgain(world)) {
+            return new Plan.Wait(Reason.STALE_EVIDENCE, "the heal has not ended", world.now());
+        }
         var tasksOf = SwarmTask.byService(all.tasks());
         return all.services().stream()
                 .filter(service -> tasksOf.apply(service).stream()
@@ -57,6 +60,17 @@ final class StartService implements Rule {
         return world.engine().is(SwarmState.HAS_LEADER)
                 ? List.of(new Need(new Question.Services(), Aftermath.isOver(world) ? SELDOM : SOON))
                 : List.of();
+    }
+
+    /** A restart of the engine or of the node would stop the new task too. */
+    private static boolean mayStopAgain(World world) {
+        Plan restart = new RestartEngine().decide(world);
+        return Aftermath.of(world)
+                        .filter(after -> after.lastStep().ended().isWithin(RestartEngine.TASKS_RETURN, world.now()))
+                        .isPresent()
+                && (restart instanceof Plan.Act
+                        || restart instanceof Plan.Wait
+                        || !world.answer(new Question.Listens()).orElse(false));
     }
 
     /** A start that has worked shows in the tasks only after a moment. */

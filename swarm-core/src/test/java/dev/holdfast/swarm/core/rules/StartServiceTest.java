@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import java.time.Instant;
 import java.util.Set;
@@ -58,6 +59,15 @@ class StartServiceTest {
         host.scene.restart();
         assertThat(host.run(400).count(Action.START_SERVICE)).isEqualTo(starts);
         assertThat(String.join("", host.health().missing())).containsPattern(missing);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, RESTART_ENGINE", "false, REVIVE_NETWORK"})
+    void itIsNotStartedOnlyToBeStoppedAgain(boolean listens, Action cure) {
+        host.forceWithoutBalancer().gossip = listens ? "" : "forced";
+        host.listens = listens;
+        complete();
+        assertThat(host.run(7).done).extracting(Plan.Act::action).containsExactly(cure, Action.START_SERVICE);
     }
 
     @Test
