@@ -78,7 +78,7 @@ class DoctorTest {
         output.out()
                 .lines()
                 .takeWhile(line -> !line.startsWith("not measured"))
-                .filter(line -> line.startsWith(" ") && !line.contains("holdfast doctor"))
+                .filter(line -> line.startsWith("    ") && !line.contains("holdfast doctor"))
                 .map(line -> line.strip().replace(" && holdfast reload", ""))
                 .forEach(command -> host.exec("sh", "-c", command));
     }
