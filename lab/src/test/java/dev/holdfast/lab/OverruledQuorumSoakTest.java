@@ -32,6 +32,9 @@ class OverruledQuorumSoakTest {
                             "the witness to be heard",
                             SOON,
                             () -> keeper.host().read("state/memory.json").contains("gateway"));
+                    // What comes and goes between two looks is never seen, and the cut ends all looks until the
+                    // election.
+                    SwarmTrial.pass(Duration.ofSeconds(10));
                     List<Dockerd> majority = trial.managersBut(List.of(forcing));
                     trial.cluster()
                             .network()
@@ -54,6 +57,10 @@ class OverruledQuorumSoakTest {
                                 "holdfast dropped --put-back");
                     }
                     agent.restart();
+                    Await.until(
+                            "its own list",
+                            SOON,
+                            () -> agent.tryCommand("dropped").out().contains("secret key"));
                     assertThat(agent.command("dropped").lines())
                             .containsExactly(
                                     "service removed (removed)",
