@@ -71,8 +71,9 @@ final class StartContainer implements Rule {
         Map<String, Instant> awaited = new HashMap<>(call.containers());
         world.history()
                 .after(restart)
-                .of(Action.START_CONTAINER)
-                .forEach(start -> awaited.remove(start.call().subject()));
+                .of(Action.START_CONTAINER).stream()
+// A crash may have come before the call.
+.filter(start -> start.result() != Result.UNKNOWN).forEach(start -> awaited.remove(start.call().subject()));
         return Map.copyOf(awaited);
     }
 }

@@ -64,12 +64,11 @@ final class Unpin implements Rule {
                 : new Plan.Act(new Call.Unpin(own), Reason.BACK_AT_HOME, Call.Tie.text(own));
     }
 
-    /** A manager that raft does not reach may have to leave and join again. */
+    /** A manager that raft does not reach may have to leave and join again. If it does so much later, it gets new pins. */
     private static boolean stays(String id, SwarmSnapshot seen, World world) {
         return !Readmission.leaving(world).contains(id)
                 && seen.node(id)
-                        .filter(node -> !node.isManagerByRole()
-                                || (node.manager() != null && node.manager().isReached()))
+                        .filter(node -> !node.isManagerByRole() || !world.timers().nodes().membershipSince(node).isWithin(KEPT_FOR_ACTION, world.now()) || (node.manager() != null && node.manager().isReached()))
                         .isPresent();
     }
 
