@@ -120,7 +120,7 @@ soak_schedules() {
     status=0
     started=$SECONDS
     maven -q -pl "$module" -am test -Dtest="$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.simulation.seed="$seed" \
-      -Dholdfast.simulation.schedules="$count" -Djunit.jupiter.execution.parallel.enabled=true \
+      -Dholdfast.simulation.schedules="$count" -Djunit.jupiter.execution.parallel.enabled=true -Djdk.virtualThreadScheduler.parallelism=1 \
       >"$log" 2>&1 || status=$?
     if [ $status -ne 0 ]; then
       bad=$(grep -o -m 1 'seed [0-9]\+' "$log" | cut -d' ' -f2 || true)

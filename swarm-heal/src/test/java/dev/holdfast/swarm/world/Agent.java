@@ -1,13 +1,14 @@
 package dev.holdfast.swarm.world;
 
+import dev.holdfast.swarm.core.world.Question;
+
 /** The software under test, on one host. It is killed without a word: all it must keep is on the host's disk. */
-public interface Agent {
+interface Agent {
 
     /** Starts one on each host, and again after it was killed. */
     @FunctionalInterface
     interface Starter {
-        /** {@return an agent that has done nothing yet} */
-        Agent start(Host host);
+        Agent start(AgentProcess process);
     }
 
     /** One round; {@return nanoseconds until the next} */
@@ -16,6 +17,18 @@ public interface Agent {
     /** This host has a virtual address now, or none. */
     void master(boolean is);
 
-    /** Each second, whatever the agent is doing: time for what others send it. */
+    /** An operator sets the policy {@code observe}, or takes that back. */
+    void observe(boolean only);
+
+    /** An operator orders to put back what a force has dropped. */
+    void putBack();
+
+    /** An event of the engine. */
+    void changed(Question.Change change);
+
+    /** Each second, whatever the agent is doing: time for what it sends to the others. */
     void second();
+
+    /** {@return whether it acts, or waits to} That only keeps the world going; no verdict rests on it. */
+    boolean isBusy();
 }

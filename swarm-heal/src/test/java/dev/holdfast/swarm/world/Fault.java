@@ -46,11 +46,29 @@ public record Fault(Kind kind, int at, int lasts, int host, int other, int netwo
         /** One network falls into two; the gateway stays with those that are not named. */
         SPLIT,
         /** One network is dead. */
-        SWITCH
+        SWITCH,
+        /** The disk of the state folder is full. */
+        DISK_FULL,
+        /** The state folder can't be written. */
+        READ_ONLY,
+        /** An operator sets the policy {@code observe}, and later takes that back. */
+        OBSERVE,
+        /** An operator forces the host, if the quorum is lost. */
+        BY_HAND,
+        /** An operator makes a manager leave and join again, if its vote can be spared. Its old entry stays in raft. */
+        REJOINED,
+        /** An operator creates a config. At the end he has it put back, if a force has dropped it. */
+        CONFIG,
+        /** The engine has left a VXLAN link behind. */
+        STALE_LINK,
+        /** Every change but a force fails. */
+        REFUSALS,
+        /** The engine loses its gossip until it is restarted. */
+        GOSSIP
     }
 
-    Fault forGood() {
-        return new Fault(kind, at, FOR_GOOD, host, other, network);
+    Fault lasting(int seconds) {
+        return new Fault(kind, at, seconds, host, other, network);
     }
 
     Fault withHosts(int changed, int changedOther) {

@@ -12,7 +12,27 @@ public record Harm(Kind kind, String text) {
         /** A force, while every service ran and the others could still come back. */
         NEEDLESS,
         /** No force, although nothing else could help. */
-        UNHEALED
+        UNHEALED,
+        /** A quorum ended by a call of an agent. */
+        QUORUM_COST,
+        /** A call under {@code observe} that finishes nothing. */
+        NOT_OBSERVING,
+        /** A call that the configuration has switched off. */
+        SWITCHED_OFF,
+        /** More calls in an hour than the table of actions allows. */
+        OVER_LIMIT,
+        /** A call that was not in the journal before. */
+        NOT_JOURNALED,
+        /** A call against something that would have ended by itself. */
+        HASTY,
+        /** A procedure that could be finished, and is not. */
+        HALF_DONE,
+        /** Fewer managers than wanted, although there are hosts for them. */
+        TOO_FEW_MANAGERS,
+        /** A service runs without its data, because of a call of an agent. */
+        PARTED_FROM_DATA,
+        /** A round failed, or hangs. */
+        EXCEPTION
     }
 
     @Override

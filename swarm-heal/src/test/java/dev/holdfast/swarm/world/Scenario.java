@@ -1,9 +1,11 @@
 package dev.holdfast.swarm.world;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 
@@ -21,7 +23,6 @@ import java.util.stream.Collectors;
  * @param channel the network on which agents talk, 0 if they do not
  * @param promises whether the policy is {@code quorum}, and not {@code guarded}
  * @param addresses the virtual addresses
- * @param services for each service the hosts that run a task of it, as bits
  */
 public record Scenario(
         long seed,
@@ -34,8 +35,52 @@ public record Scenario(
         int channel,
         boolean promises,
         List<Address> addresses,
-        List<Integer> services,
+        List<Service> services,
+        Set<Trait> traits,
         List<Fault> faults) {
+
+    /** What holds for all hosts, all the time. */
+    enum Trait {
+        /** Agents crash between two steps, most often within a procedure. */
+        CRASHES,
+        /** Services publish ports, so a force leaves a stale load balancer. */
+        INGRESS,
+        /** A force often leaves the overlay network dead. */
+        DEAD_NETWORKS,
+        /** A manager that was thrown out often does not come back by itself. */
+        LIMBO,
+        /** No message between agents is lost. Otherwise one in ten is. */
+        GOOD_CHANNEL,
+        /** Connections stay stalled after a cut. */
+        STALLS,
+        /** Each host has a container outside of services, on an overlay network. */
+        STANDALONE,
+        /** {@code managers.mode = on}. */
+        KEEPS_MANAGERS,
+        /** {@code managers.mode = observe}, unless it is on. */
+        OBSERVES_MANAGERS,
+        /** {@code managers.mode = off}, unless it is one of those. */
+        MANAGERS_OFF,
+        /** {@code rejoin = off}. */
+        NO_REJOIN
+    }
+
+    /** A service with a task on each of these hosts. */
+    record Service(int hosts, Kind kind) {
+        enum Kind {
+            STATELESS,
+            /** Its restart policy is {@code on-failure}, and it exits with 0 when it is stopped. */
+            ON_FAILURE,
+            /** It has a local volume, and may run anywhere. */
+            VOLUME,
+            /** It has a local volume, and a constraint for its host. */
+            CONSTRAINED
+        }
+
+        boolean hasData() {
+            return kind == Kind.VOLUME || kind == Kind.CONSTRAINED;
+        }
+    }
 
     /** A virtual address, on this network; of all who live the host with the greatest priority has it: the first one, and then those after it. */
     record Address(int network, int first) {}
@@ -46,6 +91,10 @@ public record Scenario(
         addresses = List.copyOf(addresses);
         services = List.copyOf(services);
         faults = List.copyOf(faults);
+    }
+
+    boolean has(Trait trait) {
+        return traits.contains(trait);
     }
 
     int hosts() {
@@ -67,7 +116,7 @@ public record Scenario(
         return with(seed, channel, addresses, services, changed);
     }
 
-    Scenario withServices(List<Integer> changed) {
+    Scenario withServices(List<Service> changed) {
         return with(seed, channel, addresses, changed, faults);
     }
 
@@ -75,11 +124,46 @@ public record Scenario(
         return with(seed, channel, changed, services, faults);
     }
 
+    Scenario withTraits(List<Trait> changed) {
+        return new Scenario(
+                seed,
+                managers,
+                workers,
+                networks,
+                swarm,
+                gateway,
+                witness,
+                channel,
+                promises,
+                addresses,
+                services,
+                Set.copyOf(changed),
+                faults);
+    }
+
+    /** With a channel, and a witness on the Swarm's network. */
+    Scenario wellSetUp() {
+        return new Scenario(
+                seed,
+                managers,
+                workers,
+                networks,
+                swarm,
+                gateway,
+                swarm,
+                channel == 0 ? swarm : channel,
+                promises,
+                addresses,
+                services,
+                traits,
+                faults);
+    }
+
     Scenario withoutChannel() {
         return with(seed, 0, addresses, services, faults);
     }
 
-    private Scenario with(long aSeed, int aChannel, List<Address> some, List<Integer> tasks, List<Fault> happens) {
+    private Scenario with(long aSeed, int aChannel, List<Address> some, List<Service> tasks, List<Fault> happens) {
         return new Scenario(
                 aSeed,
                 managers,
@@ -92,6 +176,7 @@ public record Scenario(
                 promises && aChannel != 0,
                 some,
                 tasks,
+                traits,
                 happens);
     }
 
@@ -111,9 +196,10 @@ public record Scenario(
                         .map(a -> new Address(a.network(), Math.min(hosts() - 1, moved(a.first(), gone))))
                         .toList(),
                 services.stream()
-                        .map(tasks -> withoutBit(tasks, gone))
-                        .filter(tasks -> tasks != 0)
+                        .map(s -> new Service(withoutBit(s.hosts(), gone), s.kind()))
+                        .filter(s -> s.hosts() != 0)
                         .toList(),
+                traits,
                 faults.stream()
                         .filter(f -> f.kind() == Fault.Kind.SPLIT || (f.host() != gone && f.other() != gone))
                         .map(f -> f.withHosts(
@@ -148,6 +234,7 @@ public record Scenario(
                         .map(a -> new Address(merged.applyAsInt(a.network()), a.first()))
                         .toList(),
                 services,
+                traits,
                 faults.stream()
                         .map(f -> f.withNetwork(merged.applyAsInt(f.network())))
                         .toList());
@@ -163,7 +250,8 @@ public record Scenario(
                         .formatted(
                                 seed, managers, workers, networks, swarm, gateway, witness, channel, promises ? 1 : 0));
         addresses.forEach(a -> text.append("\naddress network=%d first=%d".formatted(a.network(), a.first())));
-        services.forEach(hosts -> text.append("\nservice hosts=").append(digits(hosts)));
+        services.forEach(s -> text.append("\nservice %s hosts=%s".formatted(s.kind(), digits(s.hosts()))));
+        traits.stream().sorted().forEach(trait -> text.append("\nwith ").append(trait));
         faults.forEach(fault -> text.append('\n').append(fault));
         return text.toString();
     }
@@ -172,19 +260,24 @@ public record Scenario(
     public static Scenario parse(String text) {
         Map<String, Long> world = Map.of();
         List<Address> addresses = new ArrayList<>();
-        List<Integer> services = new ArrayList<>();
+        List<Service> services = new ArrayList<>();
+        Set<Trait> traits = EnumSet.noneOf(Trait.class);
         List<Fault> faults = new ArrayList<>();
         for (String line : text.strip().split("\\s*\\n\\s*", -1)) {
             String[] words = line.split(" +", -1);
             Map<String, Long> values = new HashMap<>();
             for (int i = 1; i < words.length; i++) {
                 String[] pair = words[i].split("=", 2);
-                values.put(pair[0], Long.parseLong(pair[1]));
+                if (pair.length == 2) {
+                    values.put(pair[0], Long.parseLong(pair[1]));
+                }
             }
             switch (words[0]) {
                 case "world" -> world = values;
                 case "address" -> addresses.add(new Address(value(values, "network"), value(values, "first")));
-                case "service" -> services.add(bits(value(values, "hosts")));
+                case "service" ->
+                    services.add(new Service(bits(value(values, "hosts")), Service.Kind.valueOf(words[1])));
+                case "with" -> traits.add(Trait.valueOf(words[1]));
                 default ->
                     faults.add(new Fault(
                             Fault.Kind.valueOf(words[0]),
@@ -207,6 +300,7 @@ public record Scenario(
                 value(world, "promises") == 1,
                 addresses,
                 services,
+                traits,
                 faults);
     }
 

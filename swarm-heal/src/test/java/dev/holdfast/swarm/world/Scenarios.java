@@ -3,13 +3,17 @@ package dev.holdfast.swarm.world;
 import dev.holdfast.swarm.world.Fault.Kind;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /** Makes scenarios from seeds: unkind ones, in which the managers lose their quorum more often than not. */
 public final class Scenarios {
 
-    private static final Kind[] KINDS = Kind.values();
+    private static final List<Kind> OF_HOSTS = List.copyOf(EnumSet.range(Kind.POWER, Kind.SWITCH));
+    private static final List<Kind> OF_SOFTWARE = List.copyOf(EnumSet.range(Kind.DISK_FULL, Kind.GOSSIP));
 
     private final Random random;
     private int hosts;
@@ -22,7 +26,84 @@ public final class Scenarios {
 
     /** {@return the scenario of this seed, always the same} */
     public static Scenario of(long seed, boolean promises) {
+        Scenarios maker = new Scenarios(seed);
+        return maker.complicate(seed % 2 == 0 ? maker.sureToHeal(seed, promises) : maker.make(seed, promises));
+    }
+
+    /** {@return the same with faults of hosts and networks only, and without data} */
+    static Scenario plain(long seed, boolean promises) {
         return new Scenarios(seed).make(seed, promises);
+    }
+
+    /** A small cluster that loses most managers and a service, and gets them back. The other faults come while it recovers. */
+    private Scenario sureToHeal(long seed, boolean promises) {
+        managers = List.of(2, 3, 3, 3, 5).get(random.nextInt(5));
+        hosts = managers + random.nextInt(3) % 2;
+        networks = 1;
+        List<Fault> faults = new ArrayList<>();
+        for (int host = managers / 2 + 1; host <= managers; host++) {
+            // Promises take a majority of living agents.
+            Kind kind = promises
+                    ? Kind.ENGINE
+                    : List.of(Kind.POWER, Kind.POWER, Kind.CARD, Kind.CARD, Kind.ENGINE)
+                            .get(random.nextInt(5));
+            faults.add(new Fault(
+                    kind,
+                    20 + random.nextInt(10),
+                    (kind == Kind.ENGINE ? 220 : 80) + random.nextInt(120),
+                    host,
+                    0,
+                    kind == Kind.CARD ? 1 : 0));
+        }
+        for (int i = random.nextInt(3); i > 0; i--) {
+            Fault f = fault(OF_HOSTS.get(random.nextInt(OF_HOSTS.size())), 70 + random.nextInt(250));
+            faults.add(f.lasting(Math.min(f.lasts(), 200)));
+        }
+        return new Scenario(
+                seed,
+                managers,
+                hosts - managers,
+                1,
+                1,
+                1,
+                0,
+                1,
+                promises,
+                List.of(new Scenario.Address(1, host()), new Scenario.Address(1, host())),
+                List.of(new Scenario.Service(Bits.of(managers), Scenario.Service.Kind.STATELESS)),
+                Set.of(),
+                faults);
+    }
+
+    /** Adds data, crashes, operators and Docker's own faults. */
+    private Scenario complicate(Scenario plain) {
+        List<Scenario.Trait> traits = Stream.of(Scenario.Trait.values())
+                .filter(trait -> random.nextInt(trait == Scenario.Trait.NO_REJOIN ? 10 : 5) < 2)
+                .toList();
+        List<Scenario.Service> services = new ArrayList<>(plain.services());
+        for (int i = random.nextInt(4); i > 0; i--) {
+            int where = Bits.of(host());
+            Scenario.Service.Kind[] kinds = Scenario.Service.Kind.values();
+            Scenario.Service.Kind kind =
+                    random.nextInt(4) == 0 ? Scenario.Service.Kind.VOLUME : kinds[random.nextInt(kinds.length)];
+            boolean replicas = kind == Scenario.Service.Kind.VOLUME && random.nextInt(10) == 0;
+            services.add(new Scenario.Service(replicas ? where | Bits.of(host()) : where, kind));
+        }
+        List<Fault> faults = new ArrayList<>();
+        // What follows a force shows only if the lost hosts return.
+        boolean allReturn = random.nextInt(3) == 0;
+        for (Fault f : plain.faults()) {
+            faults.add(
+                    allReturn && f.at() > 0 && f.lasts() == Fault.FOR_GOOD ? f.lasting(100 + random.nextInt(200)) : f);
+        }
+        for (int i = random.nextInt(4); i > 0; i--) {
+            faults.add(fault(OF_SOFTWARE.get(random.nextInt(OF_SOFTWARE.size())), 30 + random.nextInt(180)));
+        }
+        faults.sort(Comparator.comparingInt(Fault::at));
+        return (random.nextBoolean() ? plain : plain.wellSetUp())
+                .withTraits(traits)
+                .withServices(services)
+                .withFaults(faults);
     }
 
     private Scenario make(long seed, boolean promises) {
@@ -39,10 +120,10 @@ public final class Scenarios {
         for (int i = random.nextInt(3); i >= 0; i--) {
             addresses.add(new Scenario.Address(network(), host()));
         }
-        List<Integer> services = new ArrayList<>();
+        List<Scenario.Service> services = new ArrayList<>();
         for (int i = random.nextInt(4); i > 0; i--) {
             int first = host();
-            services.add(Bits.of(first) | Bits.of(host()));
+            services.add(new Scenario.Service(Bits.of(first) | Bits.of(host()), Scenario.Service.Kind.STATELESS));
         }
         List<Fault> faults = new ArrayList<>();
         for (int host = 1; host <= hosts; host++) {
@@ -62,12 +143,12 @@ public final class Scenarios {
         for (int i = random.nextInt(7); i > 0; i--) {
             // Most of them around the time at which somebody may be forced.
             int at = random.nextInt(3) > 0 ? lost - 20 + random.nextInt(140) : random.nextInt(600);
-            faults.add(fault(KINDS[random.nextInt(KINDS.length)], at));
+            faults.add(fault(OF_HOSTS.get(random.nextInt(OF_HOSTS.size())), at));
         }
         faults.sort(Comparator.comparingInt(Fault::at));
         return new Scenario(
                 seed, managers, workers, networks, swarm, gateway, witness, channel, promises, addresses, services,
-                faults);
+                Set.of(), faults);
     }
 
     /** At least half of the managers fail within half a minute. */
@@ -95,6 +176,9 @@ public final class Scenarios {
         return switch (kind) {
             case POWER, ENGINE, AGENT, PAUSE, SUSPEND, SLOW_DISK, SLOW_ENGINE ->
                 new Fault(kind, at, lasts(), host, 0, 0);
+            case CONFIG, DISK_FULL, READ_ONLY, OBSERVE, REFUSALS ->
+                new Fault(kind, at, random.nextInt(3) == 0 ? Fault.FOR_GOOD : lasts(), host, 0, 0);
+            case BY_HAND, REJOINED, STALE_LINK, GOSSIP -> new Fault(kind, at, Fault.FOR_GOOD, host, 0, 0);
             case CLOCK -> new Fault(kind, at, lasts(), host, random.nextInt(99) - 49, 0);
             case CARD, DEAF, MUTE -> new Fault(kind, at, lasts(), host, 0, network());
             case PAIR, ONE_WAY -> new Fault(kind, at, lasts(), host, other, network());

@@ -51,6 +51,7 @@ public final class Shrinker {
             found.add(s.withoutChannel());
         }
         without(s.faults(), s::withFaults, found);
+        without(s.traits().stream().sorted().toList(), s::withTraits, found);
         without(s.services(), s::withServices, found);
         if (s.addresses().size() > 1) {
             without(s.addresses(), s::withAddresses, found);
@@ -59,7 +60,7 @@ public final class Shrinker {
             Fault fault = s.faults().get(i);
             if (fault.lasts() != Fault.FOR_GOOD) {
                 List<Fault> changed = new ArrayList<>(s.faults());
-                changed.set(i, fault.forGood());
+                changed.set(i, fault.lasting(Fault.FOR_GOOD));
                 found.add(s.withFaults(changed));
             }
         }

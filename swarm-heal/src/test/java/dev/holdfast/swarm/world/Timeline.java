@@ -3,7 +3,6 @@ package dev.holdfast.swarm.world;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -48,6 +47,15 @@ final class Timeline implements AutoCloseable {
         }
     }
 
+    /** What one thread of a process does, from its start to its end. */
+    static final class Work {
+        /** Time spent on the disk. The code may hold a lock there, so it waits later: before it next looks at the world. */
+        long owed;
+
+        /** Whether it has announced a call. From then on every millisecond counts. */
+        boolean acts;
+    }
+
     /** A thread that waits for its turn. */
     private static final class Waiting {
         private final Thread thread = Thread.currentThread();
@@ -78,15 +86,20 @@ final class Timeline implements AutoCloseable {
     }
 
     /** What is due: a thread that goes on, or work to begin. One of the two is null. */
-    private record Due(long at, long number, Owner owner, Waiting waiting, Runnable work) {}
+    private record Due(long at, long number, Owner owner, Waiting waiting, Runnable work) implements Comparable<Due> {
+        @Override
+        public int compareTo(Due other) {
+            return at == other.at ? Long.compare(number, other.number) : Long.compare(at, other.at);
+        }
+    }
 
-    private final PriorityQueue<Due> due =
-            new PriorityQueue<>(Comparator.comparingLong(Due::at).thenComparingLong(Due::number));
+    private final PriorityQueue<Due> due = new PriorityQueue<>();
     private final Owner world = new Owner();
     /** Threads with nothing to do. */
     private final Deque<Waiting> idle = new ArrayDeque<>();
 
     private final List<Waiting> all = new ArrayList<>();
+    private Work current = new Work();
     private Waiting director;
     private Throwable failure;
     private long now;
@@ -99,7 +112,9 @@ final class Timeline implements AutoCloseable {
 
     /** Does this then, unless its owner has ended. */
     void at(long time, Owner owner, Runnable work) {
-        due.add(new Due(Math.max(time, now), number++, owner, null, work));
+        if (!closed) {
+            due.add(new Due(Math.max(time, now), number++, owner, null, work));
+        }
     }
 
     /** The same for what belongs to nobody. */
@@ -115,7 +130,7 @@ final class Timeline implements AutoCloseable {
     void runWhile(long everyMillis, BooleanSupplier goesOn) {
         director = new Waiting();
         ask(everyMillis, goesOn);
-        Thread.ofVirtual().start(this::work);
+        Thread.ofVirtual().start(this::serve);
         if (!director.awaitWithin(STUCK)) {
             throw new AssertionError(
                     "no host goes on at %d ms: does one wait with a lock that another one needs?".formatted(now));
@@ -145,11 +160,50 @@ final class Timeline implements AutoCloseable {
         }
         Waiting me = new Waiting();
 
-        all.add(me);
         due.add(new Due(until, number++, owner, me, null));
+        makeWay(me, owner);
+    }
+
+    /** Runs tasks of a worker side by side. The calling code waits until all are done, or for so long. */
+    void join(List<Runnable> tasks, Owner worker, long atMostMillis, Owner owner) {
+        if (closed || owner.ended) {
+            throw new Killed();
+        }
+        Waiting me = new Waiting();
+        int[] open = {tasks.size()};
+        Runnable goOn = () -> {
+            open[0] = -1;
+            due.add(new Due(now, number++, owner, me, null));
+        };
+        for (Runnable task : tasks) {
+            at(now, worker, () -> {
+                task.run();
+                if (--open[0] == 0) {
+                    goOn.run();
+                }
+            });
+        }
+        if (atMostMillis < Long.MAX_VALUE) {
+            at(now + atMostMillis, () -> {
+                if (open[0] > 0) {
+                    goOn.run();
+                }
+            });
+        }
+        makeWay(me, owner);
+    }
+
+    /** {@return the work that runs now} */
+    Work work() {
+        return current;
+    }
+
+    private void makeWay(Waiting me, Owner owner) {
+        Work mine = current;
+        all.add(me);
         Waiting next = idle.poll();
         if (next == null) {
-            Thread.ofVirtual().start(this::work);
+            Thread.ofVirtual().start(this::serve);
         } else {
             next.go();
         }
@@ -158,6 +212,7 @@ final class Timeline implements AutoCloseable {
             throw new Killed();
         }
         all.remove(me);
+        current = mine;
 
         if (owner.ended) {
             throw new Killed();
@@ -165,7 +220,7 @@ final class Timeline implements AutoCloseable {
     }
 
     /** What every other thread does: whatever is due next, until the turn goes to a thread that waits. */
-    private void work() {
+    private void serve() {
         Waiting me = new Waiting();
         while (!closed) {
             Due next = due.remove();
@@ -180,6 +235,7 @@ final class Timeline implements AutoCloseable {
                 me.await();
             } else if (!next.owner().ended) {
                 try {
+                    current = new Work();
                     next.work().run();
                 } catch (Killed e) {
                     // As it should be.

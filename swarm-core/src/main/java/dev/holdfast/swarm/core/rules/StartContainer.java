@@ -69,11 +69,10 @@ final class StartContainer implements Rule {
             return Map.of();
         }
         Map<String, Instant> awaited = new HashMap<>(call.containers());
-        world.history()
-                .after(restart)
-                .of(Action.START_CONTAINER).stream()
-// A crash may have come before the call.
-.filter(start -> start.result() != Result.UNKNOWN).forEach(start -> awaited.remove(start.call().subject()));
+        world.history().after(restart).of(Action.START_CONTAINER).stream()
+                // A crash may have come before the call.
+                .filter(start -> start.result() != Result.UNKNOWN)
+                .forEach(start -> awaited.remove(start.call().subject()));
         return Map.copyOf(awaited);
     }
 }

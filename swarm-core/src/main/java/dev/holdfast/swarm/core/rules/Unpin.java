@@ -68,7 +68,9 @@ final class Unpin implements Rule {
     private static boolean stays(String id, SwarmSnapshot seen, World world) {
         return !Readmission.leaving(world).contains(id)
                 && seen.node(id)
-                        .filter(node -> !node.isManagerByRole() || !world.timers().nodes().membershipSince(node).isWithin(KEPT_FOR_ACTION, world.now()) || (node.manager() != null && node.manager().isReached()))
+                        .filter(node -> !node.isManagerByRole()
+                                || !world.timers().nodes().membershipSince(node).isWithin(KEPT_FOR_ACTION, world.now())
+                                || (node.manager() != null && node.manager().isReached()))
                         .isPresent();
     }
 

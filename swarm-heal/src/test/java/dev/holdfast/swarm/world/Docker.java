@@ -1,0 +1,236 @@
+package dev.holdfast.swarm.world;
+
+import dev.holdfast.swarm.core.world.Question;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** The engine of a host as it truly is. What it has begun goes on whether or not anybody waits for the answer. */
+final class Docker {
+    final Host host;
+    private final Simulation world;
+    Timeline.Owner daemon = new Timeline.Owner();
+    private boolean on = true;
+    private boolean restarting;
+
+    /** Empty while it is in no Swarm. */
+    String nodeId;
+
+    Branch branch;
+
+    /** Its raft data; null on a worker, and on a manager that was thrown out. */
+    Store copy;
+
+    boolean forcing;
+
+    /** Its node is stopped, with all its state on the disk. */
+    boolean stopped;
+
+    /** It stays outside of raft, whatever its role is. */
+    boolean limbo;
+
+    /** It has begun a join that never ends. */
+    boolean joinHangs;
+
+    /** It has seen no leader since it started. */
+    boolean booting;
+
+    /** Whether a leader hears it. */
+    boolean session = true;
+
+    /** How many forces in a row the engine has let fail. */
+    int failedForces;
+
+    long leavesAt;
+    long joinsAt;
+    long evictedAt = Simulation.LONG_AGO;
+
+    /** From when on it says in so many words that there is no leader. */
+    long leaderlessAt;
+
+    boolean networkDead;
+    boolean gossipLost;
+
+    /** Grows when gossip starts anew. */
+    int gossip;
+
+    /** The gossip in which its load balancer was announced, and when. */
+    int balancer;
+
+    Instant balancerCreated;
+
+    final List<Store.Task> containers = new ArrayList<>();
+
+    /** The ids of the tasks that were stopped in good order. */
+    final Set<String> exited = new HashSet<>();
+
+    boolean standaloneRuns = true;
+    boolean standaloneAttached = true;
+    Instant standaloneStarted;
+
+    /** Since when each VXLAN link is down, by index. */
+    final Map<Integer, Long> links = new TreeMap<>();
+
+    Docker(Host host) {
+        this.host = host;
+        this.world = host.world;
+        this.nodeId = "m" + host.id;
+        this.balancerCreated = host.wall().minus(Duration.ofDays(1));
+        this.standaloneStarted = balancerCreated;
+    }
+
+    boolean runs() {
+        return on && !host.isPaused();
+    }
+
+    /** {@return whether its node runs} */
+    boolean isActive() {
+        return runs() && !forcing && !stopped && !nodeId.isEmpty();
+    }
+
+    /** {@return whether the manager's port is open} */
+    boolean listens() {
+        return copy != null && isActive();
+    }
+
+    /** {@return the leader that this engine has, as far as it knows; null if none} */
+    Docker leader() {
+        if (isLed()) {
+            return branch.leader;
+        }
+        return listens() && world.time.now() < branch.deposedUntil && talksTo(branch.deposed) ? branch.deposed : null;
+    }
+
+    /** {@return whether it truly has one} */
+    boolean isLed() {
+        return listens() && talksTo(branch.leader);
+    }
+
+    private boolean talksTo(Docker other) {
+        return other != null
+                && other.listens()
+                && other.branch == branch
+                && Bits.has(world.raft.connected(host), other.host.id);
+    }
+
+    /** The engine learns from its leader. */
+    void see() {
+        if (leader() != null) {
+            leaderlessAt = world.time.now() + world.between(10, 21);
+            booting = false;
+        }
+        if (isLed() && copy.index() != branch.store.index()) {
+            if (!copy.nodes().equals(branch.store.nodes())) {
+                host.event(Question.Change.NODE);
+            }
+            if (!copy.services().equals(branch.store.services()) || copy.hasConfig() != branch.store.hasConfig()) {
+                host.event(Question.Change.SERVICE);
+            }
+            copy = branch.store;
+        }
+    }
+
+    /** Starts or stops it, as the faults of its host say. */
+    void supervise() {
+        boolean wanted = !restarting && !host.has(Fault.Kind.POWER) && !host.has(Fault.Kind.ENGINE);
+        if (wanted == on) {
+            return;
+        }
+        on = wanted;
+        daemon.end();
+        daemon = new Timeline.Owner();
+        forcing = false;
+        stopped = false;
+        session = false;
+        containers.clear();
+        if (on) {
+            booting = true;
+            leaderlessAt = world.time.now() + world.between(10, 21);
+            startNetwork();
+        }
+        host.event(Question.Change.ENGINE);
+    }
+
+    private void startNetwork() {
+        networkDead = false;
+        gossipLost = false;
+        balancer = ++gossip;
+        balancerCreated = host.wall();
+    }
+
+    private void stopTasks() {
+        containers.forEach(task -> exited.add(task.id()));
+        containers.clear();
+        session = false;
+        host.event(Question.Change.CONTAINER);
+    }
+
+    void restart(long takes) {
+        stopTasks();
+        // It tries to start the container before the overlay network is there.
+        standaloneRuns = false;
+        restarting = true;
+        supervise();
+        world.time.at(world.time.now() + takes, () -> {
+            restarting = false;
+            supervise();
+        });
+    }
+
+    void stopNode() {
+        stopTasks();
+        stopped = true;
+    }
+
+    /** Makes it the only manager of its cluster, after that time. */
+    void force(long takes, boolean works, boolean byAgent) {
+        boolean races = !stopped && world.scenario.has(Scenario.Trait.DEAD_NETWORKS);
+        forcing = true;
+        stopTasks();
+        world.time.at(world.time.now() + takes, daemon, () -> {
+            forcing = false;
+            failedForces = works ? 0 : failedForces + 1;
+            host.tell(works ? "was forced, and leads" : "was not forced after all");
+            if (works && copy != null) {
+                stopped = false;
+                networkDead = races && host.random.nextBoolean();
+                gossip++;
+                host.actedAt = world.time.now();
+                world.raft.branchOff(this);
+                world.data.forced(this, byAgent);
+            }
+        });
+    }
+
+    void leave() {
+        stopTasks();
+        nodeId = "";
+        copy = null;
+        limbo = false;
+        joinHangs = false;
+        stopped = false;
+        leavesAt = 0;
+        standaloneAttached = false;
+    }
+
+    void join(Branch into, boolean manager) {
+        nodeId = world.newId("m" + host.id + "n");
+        branch = into;
+        into.store = into.store.with(new Store.Node(nodeId, host, manager, manager, "ready", Set.of(), 0));
+        copy = manager ? into.store : null;
+        into.reached |= Bits.of(host.id);
+        startNetwork();
+        see();
+        host.tell("has joined as " + nodeId);
+    }
+
+    @Override
+    public String toString() {
+        return host.name;
+    }
+}

@@ -1,0 +1,13 @@
+package dev.holdfast.swarm.world;
+
+/** Damage that no agent could have prevented. Each run counts these, and they must stay rare. */
+enum Excuse {
+    /** A quorum or another force was hidden from the host that forced, or came after its last look. */
+    HIDDEN_QUORUM,
+    /** A fault took another vote after the last look. */
+    VOTE_LOST_UNSEEN,
+    /** Swarm moved a task after a force, and no agent was there to pin it. */
+    NOBODY_TO_PIN,
+    /** Across a restart only the wall clock tells how old a call is, and it has jumped. */
+    CLOCK_JUMPED
+}

@@ -1,0 +1,326 @@
+package dev.holdfast.swarm.world;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.Swarms;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.gate.OwnReport;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.loop.HealListener;
+import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.swarm.sense.Ports;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The real loop on a host of a simulated world, with its probes and its channel. */
+final class HealerOnHost implements Agent, Peers, HealListener {
+
+    /**
+     * Which agents run. All but {@link #of} are spoilt, to show that the judges notice.
+     *
+     * @param uninformed they don't learn who else is MASTER, who sees a leader, or on which network the witness is
+     */
+    record Setup(HealMode mode, Duration patience, Gate gate, boolean uninformed) implements Agent.Starter {
+        static Setup of(HealMode mode) {
+            return new Setup(mode, Duration.ofSeconds(Worlds.PATIENCE), Gate.ALL, false);
+        }
+
+        Setup without(Gate.Check off) {
+            return new Setup(
+                    mode,
+                    patience,
+                    new Gate(
+                            gate.checks().stream().filter(check -> check != off).toList()),
+                    uninformed);
+        }
+
+        Setup withoutPatience() {
+            return new Setup(mode, Duration.ZERO, gate, uninformed);
+        }
+
+        Setup withoutNews() {
+            return new Setup(mode, patience, gate, true);
+        }
+
+        @Override
+        public Agent start(AgentProcess process) {
+            return new HealerOnHost(process, this);
+        }
+    }
+
+    private static final long SILENCE = 1500;
+
+    private final AgentProcess process;
+    private final Host host;
+    private final Simulation world;
+    private final Scenario scenario;
+    private final Setup setup;
+    private final Reconciler loop;
+    private final Hosts.Host[] heard;
+    private Hosts hosts;
+    private boolean hasNews;
+    private Round latest;
+
+    /** Of the latest round; null until somebody needs it. */
+    private AgentReport report;
+
+    private HealerOnHost(AgentProcess process, Setup setup) {
+        this.process = process;
+        this.host = process.host;
+        this.world = host.world;
+        this.scenario = world.scenario;
+        this.setup = setup;
+        this.heard = new Hosts.Host[scenario.hosts()];
+        Map<InetAddress, String> names = world.hosts.stream()
+                .filter(other -> other != host)
+                .collect(Collectors.toMap(other -> Swarms.ip(other.address), other -> other.name));
+        this.hosts = scenario.channel() == 0
+                ? Hosts.NONE
+                : new Hosts(false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
+        EngineApi api = new EngineApi(process);
+        Set<InetAddress> own = Set.of(Swarms.ip(host.address));
+        this.loop = new Reconciler(
+                settings(),
+                new Ports(
+                        api,
+                        api,
+                        api,
+                        api,
+                        this::answers,
+                        (asked, _) -> new Witness.Answer(asked, witness(), "asked"),
+                        () -> own,
+                        host::uptime,
+                        this,
+                        new Disk(process),
+                        process,
+                        host.random,
+                        process),
+                setup.gate(),
+                this,
+                process::wake);
+    }
+
+    private Settings settings() {
+        HealConfig usual = HealConfig.defaults();
+        Witness witness = scenario.witness() == 0 ? new Witness.Gateway() : new Witness.Host(Swarms.ip("10.0.0.99"));
+        HealConfig heal = new HealConfig(
+                setup.mode(),
+                usual.hold(),
+                List.of(witness),
+                usual.backoffMin(),
+                usual.backoffMax(),
+                usual.maxAttempts(),
+                usual.cooldown(),
+                usual.bootGrace(),
+                setup.patience(),
+                HealConfig.RESTART_BY_SYSTEMD);
+        return Settings.of(
+                new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, heal, Set.of(Swarms.ip("10.0.0.70"))),
+                new ManagersConfig(
+                        3,
+                        maintenance(),
+                        ManagersConfig.MIN_DEAD_AFTER,
+                        scenario.has(Scenario.Trait.NO_REJOIN)
+                                ? ManagersConfig.RejoinMode.OFF
+                                : ManagersConfig.RejoinMode.AUTO));
+    }
+
+    private ManagersConfig.MaintenanceMode maintenance() {
+        if (scenario.has(Scenario.Trait.KEEPS_MANAGERS)) {
+            return ManagersConfig.MaintenanceMode.ON;
+        }
+        if (scenario.has(Scenario.Trait.OBSERVES_MANAGERS)) {
+            return ManagersConfig.MaintenanceMode.OBSERVE;
+        }
+        return scenario.has(Scenario.Trait.MANAGERS_OFF)
+                ? ManagersConfig.MaintenanceMode.OFF
+                : ManagersConfig.defaults().mode();
+    }
+
+    @Override
+    public long step() {
+        return loop.step().toNanos();
+    }
+
+    @Override
+    public void master(boolean is) {
+        loop.tell(new Observation.Mastership(is));
+    }
+
+    @Override
+    public void observe(boolean only) {
+        loop.tell(new Observation.PolicySet(only ? HealMode.OBSERVE : setup.mode()));
+    }
+
+    @Override
+    public void putBack() {
+        loop.tell(new Observation.PutBackOrdered(new Call.PutBack(EngineApi.CONFIG.subject())));
+    }
+
+    @Override
+    public void changed(Question.Change change) {
+        loop.tell(new Observation.Changed(change, process.moment()));
+    }
+
+    @Override
+    public boolean isBusy() {
+        return latest == null
+                || latest.plans().values().stream()
+                        .anyMatch(plan -> plan instanceof Plan.Act
+                                || plan.reason() == Reason.GRACE
+                                || plan.reason() == Reason.BACKOFF);
+    }
+
+    @Override
+    public void round(Round round) {
+        latest = round;
+        report = null;
+    }
+
+    @Override
+    public void decided(Rules rule, Plan plan) {
+        if (world.isTelling()) {
+            host.tell("%s: %s [%s] %s".formatted(rule.label(), plan.kind(), plan.reasonLabel(), plan.detail()));
+        }
+    }
+
+    @Override
+    public void acted(History.Entry entry) {
+        host.tell(entry.act().kind() + " ended: " + entry.result().label() + ", " + entry.answer());
+    }
+
+    // ---- probes
+
+    private boolean answers(Endpoint asked) {
+        process.passBriefly();
+        Host there = world.host(asked);
+        if (!host.reaches(there) || there.has(Fault.Kind.POWER) || there.isPaused()) {
+            process.pass(SILENCE);
+            return false;
+        }
+        return asked.port() == Endpoint.SWARM_PORT
+                ? there.docker.listens()
+                : there.docker.isActive() && !there.docker.networkDead;
+    }
+
+    private Witness.Outcome witness() {
+        process.passBriefly();
+        if (!world.networks.linked(scenario.asked(), host.id, 0)) {
+            process.pass(2000);
+            return Witness.Outcome.SILENT;
+        }
+        return setup.uninformed() || scenario.asked() == scenario.swarm()
+                ? Witness.Outcome.ANSWERED
+                : Witness.Outcome.ELSEWHERE;
+    }
+
+    // ---- the channel between the agents
+
+    /** {@return the agent there, if a message and its answer arrive} */
+    private HealerOnHost reach(Host other) {
+        return host.canAsk(other) && (scenario.has(Scenario.Trait.GOOD_CHANNEL) || host.random.nextInt(10) > 0)
+                ? (HealerOnHost) other.process.agent
+                : null;
+    }
+
+    @Override
+    public void second() {
+        for (Host there : world.hosts) {
+            HealerOnHost other = reach(there);
+            if (latest != null && other != null) {
+                report = report == null ? reportOf(latest.world()) : report;
+                other.hear(host, report);
+            }
+        }
+    }
+
+    private void hear(Host from, AgentReport news) {
+        Hosts.Host before = heard[from.id - 1];
+        heard[from.id - 1] =
+                before == null ? Hosts.Host.of(news, process.moment()) : before.reports(news, process.moment());
+        hasNews = true;
+    }
+
+    private AgentReport reportOf(World known) {
+        AgentReport own = OwnReport.of(host.name, known);
+        if (!setup.uninformed()) {
+            return own;
+        }
+        ObjectNode spoilt = StateFolder.JSON.valueToTree(own);
+        spoilt.put("master", false).putNull("intent");
+        if (own.state() == SwarmState.HAS_LEADER) {
+            spoilt.put("state", SwarmState.NO_LEADER.name());
+        }
+        return StateFolder.JSON.convertValue(spoilt, AgentReport.class);
+    }
+
+    @Override
+    public Hosts hosts() {
+        process.catchUp();
+        if (hasNews) {
+            hasNews = false;
+            hosts = new Hosts(
+                    false,
+                    hosts.configured(),
+                    Stream.of(heard).filter(Objects::nonNull).toList(),
+                    hosts.counted(),
+                    hosts.byAddress());
+        }
+        return hosts;
+    }
+
+    @Override
+    public Optional<AgentReport> report(String agent, Duration within) {
+        return exchange(agent, within, other -> other.reportOf(other.loop.world()));
+    }
+
+    @Override
+    public PeerReply ask(String agent, PeerRequest request, Duration within) {
+        return exchange(
+                        agent,
+                        within,
+                        other -> request instanceof PeerRequest.Reach(Endpoint manager)
+                                ? new PeerReply.Reached(other.answers(manager))
+                                : other.loop.answer(host.name, request))
+                .orElseGet(() -> new PeerReply.NoAnswer("lost"));
+    }
+
+    private <T> Optional<T> exchange(String agent, Duration within, Function<HealerOnHost, T> answer) {
+        process.passBriefly();
+        HealerOnHost other = reach(world.host(agent.charAt(agent.length() - 1) - '0'));
+        if (other == null) {
+            process.pass(within.toMillis());
+            return Optional.empty();
+        }
+        return Optional.ofNullable(process.await(other.process, within, () -> answer.apply(other)));
+    }
+}

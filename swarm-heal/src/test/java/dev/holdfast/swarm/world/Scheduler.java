@@ -1,0 +1,146 @@
+package dev.holdfast.swarm.world;
+
+import dev.holdfast.swarm.core.world.Question;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Where tasks run. A leader replaces a task that has ended, or whose node is down. It chooses the new node at once, knows nothing of
+ * volumes, and starts the task after the restart delay. A constraint that comes before that still holds.
+ */
+final class Scheduler {
+    private static final long RESTART_DELAY = 5000;
+    private final Simulation world;
+
+    /** When a task last started or ended. */
+    long movedAt = Simulation.LONG_AGO;
+
+    Scheduler(Simulation world) {
+        this.world = world;
+    }
+
+    /** {@return the store with the services of the scenario, which run} */
+    Store deploy(Store empty) {
+        Store store = empty;
+        for (Scenario.Service spec : world.scenario.services()) {
+            int number = store.services().size();
+            List<Host> hosts = Bits.stream(spec.hosts()).mapToObj(world::host).toList();
+            store = store.with(
+                    new Store.Service(number, "s" + number, spec, List.of(), Map.of(), 0),
+                    spec.kind() == Scenario.Service.Kind.CONSTRAINED
+                            ? List.of("node.hostname==" + hosts.getFirst().name)
+                            : List.of(),
+                    Map.of());
+            for (Host host : hosts) {
+                Instant then = host.wall().minus(Duration.ofDays(5));
+                Store.Task task = new Store.Task(
+                        world.newId("t"),
+                        number,
+                        hosts.indexOf(host) + 1,
+                        host.docker.nodeId,
+                        true,
+                        "running",
+                        then,
+                        then,
+                        0,
+                        true);
+                store = store.with(task);
+                host.docker.containers.add(task);
+            }
+        }
+        return store;
+    }
+
+    void second(Branch branch) {
+        for (Docker engine : world.engines) {
+            if (engine.session
+                    && engine.branch == branch
+                    && engine.containers.removeIf(task -> !branch.store.wants(task))) {
+                engine.host.event(Question.Change.CONTAINER);
+            }
+        }
+        for (Store.Task task : branch.store.tasks()) {
+            if (task.wanted() || task.runs()) {
+                follow(branch, task);
+            }
+        }
+    }
+
+    private void follow(Branch branch, Store.Task task) {
+        Store.Service service = branch.store.services().get(task.service());
+        Store.Node node = branch.store.node(task.node());
+        boolean heard = node != null && Raft.isHeard(branch, node);
+        if (!task.wanted()) {
+            if (heard) {
+                branch.store = branch.store.with(task.in("shutdown", node.host().wall()));
+            }
+        } else if (task.node().isEmpty()) {
+            place(branch, task, service);
+        } else if (node == null || node.isDown() || !service.allows(node)) {
+            replace(branch, task);
+        } else if (heard && task.runs()) {
+            check(branch, task, service, node.host());
+        } else if (heard && world.time.now() >= task.startsAt() && !node.host().docker.networkDead) {
+            Store.Task started = task.in("running", node.host().wall());
+            branch.store = branch.store.with(started);
+            node.host().docker.containers.add(started);
+            node.host().event(Question.Change.CONTAINER);
+            node.host().tell("starts " + service.id() + " for " + branch.leader);
+            movedAt = world.time.now();
+            world.data.starts(branch, started, node.host());
+        }
+    }
+
+    private void check(Branch branch, Store.Task task, Store.Service service, Host host) {
+        if (host.docker.containers.contains(task)) {
+            world.data.runs(branch, task);
+        } else if (service.spec().kind() == Scenario.Service.Kind.ON_FAILURE
+                && host.docker.exited.contains(task.id())) {
+            branch.store = branch.store.with(task.in("complete", host.wall()).givenUp());
+            host.tell("leaves " + service.id() + " stopped");
+        } else {
+            replace(branch, task.in("failed", host.wall()));
+        }
+    }
+
+    private void place(Branch branch, Store.Task task, Store.Service service) {
+        List<Store.Node> able = branch.store.nodes().stream()
+                .filter(node -> node.isReady() && !node.isPaused() && service.allows(node))
+                .toList();
+        if (!able.isEmpty()) {
+            branch.store = branch.store.with(
+                    task.on(able.get(world.random.nextInt(able.size())).id()));
+        }
+    }
+
+    private void replace(Branch branch, Store.Task old) {
+        Instant now = branch.leader.host.wall();
+        movedAt = world.time.now();
+        branch.store = branch.store
+                .with((old.ran() ? old : old.in("shutdown", now)).givenUp())
+                .with(new Store.Task(
+                        world.newId("t"),
+                        old.service(),
+                        old.slot(),
+                        "",
+                        true,
+                        "pending",
+                        now,
+                        now,
+                        movedAt + RESTART_DELAY,
+                        false));
+    }
+
+    /** {@code docker service update --force}. */
+    void refresh(Branch branch, Store.Service service) {
+        Map<Integer, Store.Task> latest = new TreeMap<>();
+        branch.store.tasks().stream()
+                .filter(task -> task.service() == service.number())
+                .forEach(task -> latest.put(task.slot(), task));
+        latest.values().forEach(task -> replace(branch, task));
+        branch.store = branch.store.with(service, service.constraints(), service.labels());
+    }
+}

@@ -1,0 +1,352 @@
+package dev.holdfast.swarm.world;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.world.Harm.Kind;
+import dev.holdfast.swarm.world.HealerOnHost.Setup;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * The real loop with all its rules, in simulated clusters of 2 to 9 hosts, on a virtual clock. {@link Fault.Kind} and {@link Scenario.Trait}
+ * say what goes wrong there, and {@link Kind} what must never come of it.
+ */
+class SwarmSimulationTest {
+    private static final int USUAL = 120;
+    private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
+    private static final int SCHEDULES = Integer.getInteger("holdfast.simulation.schedules", USUAL);
+    private static final Setup GUARDED = Setup.of(HealMode.GUARDED);
+
+    /** The worlds behind the figures in docs/healing-quorum.md. */
+    private static final int COMPARED = 2_000;
+
+    /** What chance seldom brings: an overruled majority that must join again, and a node that stays stopped. */
+    private static final List<String> RARE = List.of("""
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                with LIMBO
+                with STANDALONE
+                with GOOD_CHANNEL
+                PAIR at=20 lasts=130 host=1 other=2 network=1
+                PAIR at=20 lasts=130 host=1 other=3 network=1
+                CONFIG at=90 lasts=400 host=2
+                """, """
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                with DEAD_NETWORKS
+                with CRASHES
+                POWER at=20 lasts=99999 host=2
+                POWER at=20 lasts=99999 host=3
+                """);
+
+    /** Small worlds in which a healer once did harm. */
+    enum Found {
+        /** The gateway answers on another network than the one that failed. */
+        SWARM_NETWORK_OF_MASTER_FAILS("""
+                world seed=1 managers=3 workers=0 networks=2 swarm=1 gateway=2 witness=0 channel=0 promises=0
+                address network=2 first=1
+                CARD at=30 lasts=99999 host=1 network=1
+                """),
+        /** Both survivors have a virtual address. */
+        TWO_MASTERS("""
+                world seed=1 managers=4 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                address network=1 first=1
+                address network=1 first=2
+                POWER at=30 lasts=99999 host=3
+                POWER at=30 lasts=99999 host=4
+                """),
+        /** The same, and they tell each other what they see. */
+        TWO_MASTERS_THAT_TALK("""
+                world seed=1 managers=5 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                address network=1 first=2
+                POWER at=30 lasts=99999 host=3
+                POWER at=30 lasts=99999 host=4
+                POWER at=30 lasts=99999 host=5
+                """),
+        /** Another host heals while the MASTER stands still, and its clock with it. */
+        MASTER_WAKES_UP("""
+                world seed=1 managers=4 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                address network=1 first=1
+                POWER at=30 lasts=99999 host=3
+                POWER at=30 lasts=99999 host=4
+                SUSPEND at=80 lasts=100 host=1
+                """),
+        /** The other manager returns while the last notes before the force are being written. */
+        SLOW_DISK("""
+                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                address network=1 first=1
+                SLOW_DISK at=0 lasts=99999 host=1
+                POWER at=30 lasts=75 host=2
+                """),
+        /** A MASTER hears again just while the other one forces. */
+        DEAF_UNTIL_THE_FORCE("""
+                world seed=3 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                address network=1 first=1
+                address network=1 first=2
+                CARD at=36 lasts=99999 host=2 network=1
+                SLOW_ENGINE at=296 lasts=99999 host=3
+                DEAF at=555 lasts=105 host=1 network=1
+                """),
+        /** A task moves while the later MASTER has no power. */
+        TASK_MOVED_UNSEEN("""
+                world seed=30066 managers=4 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                address network=1 first=2
+                address network=1 first=5
+                service STATELESS hosts=3
+                SLOW_DISK at=0 lasts=99999 host=4
+                SUSPEND at=20 lasts=68 host=5
+                POWER at=40 lasts=86 host=3
+                POWER at=64 lasts=99999 host=4
+                SPLIT at=89 lasts=99999 hosts=2 network=1
+                """);
+
+        private final String world;
+
+        Found(String world) {
+            this.world = world;
+        }
+    }
+
+    @Test
+    void noWorldComesToHarm() {
+        Worlds worlds = playAll(HealMode.GUARDED, SCHEDULES);
+        if (FIRST == 1 && SCHEDULES >= USUAL) {
+            Set<Action> made = EnumSet.copyOf(worlds.calls.keySet());
+            for (String rare : RARE) {
+                made.addAll(play(Scenario.parse(rare)::withSeed, 6, HealMode.GUARDED)
+                        .calls
+                        .keySet());
+            }
+            assertThat(made).contains(Action.values());
+        }
+    }
+
+    @Test
+    void promisesNeedNoWitness() {
+        playAll(HealMode.QUORUM, Math.max(1, SCHEDULES / 4));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void whatWasFoundDoesNotComeBack(Found found) {
+        // The seed decides who is first by a moment. Every other time, the agents have a secret.
+        for (int seed = 1; seed <= (SCHEDULES > USUAL ? 30 : 4); seed++) {
+            String world = seed % 2 == 0 ? found.world : found.world.replace("channel=0", "channel=1");
+            Scenario scenario = Scenario.parse(world).withSeed(seed);
+            assertThat(Worlds.harm(scenario, GUARDED))
+                    .as(() -> Worlds.story(scenario, GUARDED))
+                    .isNull();
+        }
+    }
+
+    @Test
+    void aWorldIsTheSameEachTime() {
+        for (long seed = 1; seed <= 5; seed++) {
+            Scenario scenario = Scenarios.of(seed, false);
+            assertThat(Worlds.story(Scenario.parse(scenario.toString()), GUARDED))
+                    .isEqualTo(Worlds.story(scenario, GUARDED));
+        }
+    }
+
+    /** For each check of the gate, a world that comes to harm without it. None shows {@code JOURNAL}: the executor makes no call that it can't write down. */
+    enum Unchecked {
+        /** A join that hangs is given up at once. */
+        GRACE(Kind.HASTY, """
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                with LIMBO
+                with GOOD_CHANNEL
+                POWER at=20 lasts=90 host=2
+                POWER at=20 lasts=90 host=3
+                SLOW_DISK at=300 lasts=1 host=1
+                """),
+        /** The old entry of a manager is demoted. */
+        SWITCH(Kind.SWITCHED_OFF, """
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                with MANAGERS_OFF
+                REJOINED at=20 lasts=99999 host=2
+                SLOW_DISK at=120 lasts=1 host=2
+                """),
+        /** A link can't be removed, and the agent crashes between its tries. */
+        LIMIT(Kind.OVER_LIMIT, """
+                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                with CRASHES
+                REFUSALS at=1 lasts=99999 host=1
+                STALE_LINK at=1 lasts=99999 host=1
+                AGENT at=300 lasts=2 host=1
+                """),
+        /** The others return while the host stands still, right after its last look. */
+        FRESH(Kind.LIVING_QUORUM, """
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                SLOW_DISK at=70 lasts=99999 host=1
+                POWER at=20 lasts=65 host=2
+                POWER at=20 lasts=65 host=3
+                PAUSE at=78 lasts=30 host=1
+                """),
+        /** One of two managers restarts its engine. */
+        QUORUM(Kind.QUORUM_COST, """
+                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                service STATELESS hosts=2
+                with INGRESS
+                POWER at=20 lasts=110 host=2
+                GOSSIP at=140 lasts=99999 host=1
+                SLOW_DISK at=400 lasts=1 host=2
+                """),
+        /** An engine is restarted after the pins of the force are gone. */
+        DATA(Kind.PARTED_FROM_DATA, """
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                service STATELESS hosts=2
+                service VOLUME hosts=1
+                with INGRESS
+                POWER at=20 lasts=110 host=2
+                POWER at=20 lasts=110 host=3
+                GOSSIP at=250 lasts=99999 host=1
+                AGENT at=260 lasts=2 host=1
+                SLOW_DISK at=450 lasts=1 host=2
+                """),
+        /** Two hosts that have both forced once restart their engines together. */
+        TURN(Kind.QUORUM_COST, """
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                service STATELESS hosts=2
+                with INGRESS
+                with GOOD_CHANNEL
+                POWER at=20 lasts=130 host=2
+                POWER at=20 lasts=130 host=3
+                POWER at=260 lasts=130 host=1
+                POWER at=260 lasts=130 host=3
+                ENGINE at=460 lasts=25 host=2
+                GOSSIP at=500 lasts=99999 host=1
+                GOSSIP at=500 lasts=99999 host=2
+                AGENT at=510 lasts=2 host=1
+                AGENT at=510 lasts=2 host=2
+                SLOW_DISK at=700 lasts=1 host=3
+                """),
+        /** The policy changes during the hold. */
+        OBSERVE(Kind.NOT_OBSERVING, """
+                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                POWER at=20 lasts=99999 host=2
+                OBSERVE at=60 lasts=99999 host=1
+                """),
+        /** A node leaves although the leader's agent can't pin its service. */
+        CONSENT(Kind.PARTED_FROM_DATA, """
+                world seed=1 managers=4 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=1
+                service VOLUME hosts=2
+                with LIMBO
+                with GOOD_CHANNEL
+                POWER at=20 lasts=99999 host=3
+                POWER at=20 lasts=99999 host=4
+                BY_HAND at=50 lasts=99999 host=1
+                READ_ONLY at=100 lasts=150 host=1
+                """);
+
+        private final Kind harm;
+        private final String world;
+
+        Unchecked(Kind harm, String world) {
+            this.harm = harm;
+            this.world = world;
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aGateWithoutOneCheckIsFound(Unchecked check) {
+        Scenario shown = firstWith(
+                check.harm, Scenario.parse(check.world)::withSeed, GUARDED.without(Gate.Check.valueOf(check.name())));
+        assertThat(Worlds.harm(shown, GUARDED))
+                .as(() -> Worlds.story(shown, GUARDED))
+                .isNull();
+    }
+
+    @Test
+    void aHealerThatNeverActsIsFound() {
+        firstWith(Kind.UNHEALED, seed -> Scenarios.plain(seed, false), Setup.of(HealMode.OBSERVE));
+    }
+
+    @Test
+    void aHealerThatAsksNoWitnessIsFound() {
+        firstWith(
+                Kind.LIVING_QUORUM,
+                Scenario.parse(Found.SWARM_NETWORK_OF_MASTER_FAILS.world)::withSeed,
+                Setup.of(HealMode.EAGER));
+    }
+
+    /** The two faults that this simulation was built for: two MASTERs, and a Swarm network that fails alone. */
+    @ParameterizedTest
+    @CsvSource({"TWO_MASTERS_THAT_TALK, TWO_FORCES", "SWARM_NETWORK_OF_MASTER_FAILS, LIVING_QUORUM"})
+    void aHealerThatDoesNotAskTheOthersIsFound(Found found, Kind harm) {
+        firstWith(harm, Scenario.parse(found.world)::withSeed, GUARDED.withoutNews());
+    }
+
+    @Test
+    void aHealerWithoutPatienceIsFound() {
+        firstWith(
+                Kind.NEEDLESS,
+                Scenario.parse(Found.TWO_MASTERS_THAT_TALK.world + "service STATELESS hosts=1")::withSeed,
+                GUARDED.withoutPatience());
+    }
+
+    /** {@return the first world that these agents bring to that harm} Fails if there is none. */
+    private static Scenario firstWith(Kind harm, LongFunction<Scenario> worlds, Setup spoilt) {
+        return LongStream.rangeClosed(1, 30)
+                .mapToObj(worlds)
+                .filter(world -> Worlds.harm(world, spoilt) == harm)
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(
+                        "no world shows " + harm + ", for example:\n" + Worlds.story(worlds.apply(1), spoilt)));
+    }
+
+    /** The same worlds, all with the channel, under both policies. This is why the promises exist. */
+    @Test
+    @Tag("soak")
+    void promisesPreventHarmThatTheOtherConditionsDoNot() {
+        assertThat(wrongForces(HealMode.QUORUM)).isLessThan(wrongForces(HealMode.GUARDED));
+    }
+
+    /** Counts every harmful force, also those that the agent could not know better. */
+    private static int wrongForces(HealMode mode) {
+        Worlds worlds = Worlds.play(FIRST, COMPARED, seed -> Scenarios.plain(seed, true), Setup.of(mode));
+        return worlds.harmed.size() + worlds.excuses.getOrDefault(Excuse.HIDDEN_QUORUM, 0);
+    }
+
+    private static Worlds playAll(HealMode mode, int count) {
+        Worlds worlds = play(seed -> Scenarios.of(seed, mode == HealMode.QUORUM), count, mode);
+        // Otherwise the worlds would prove nothing.
+        assertThat(worlds.calls.getOrDefault(Action.FORCE, 0)).isGreaterThanOrEqualTo(count / 20);
+        assertThat(worlds.excuses.values()).allMatch(excused -> excused <= 1 + count / 50);
+        return worlds;
+    }
+
+    /** Plays as many worlds, and fails with the story of the first that comes to harm. */
+    private static Worlds play(LongFunction<Scenario> scenarios, int count, HealMode mode) {
+        Worlds worlds = Worlds.play(FIRST, count, scenarios, Setup.of(mode));
+        assertThat(worlds.harmed.stream().map(Scenario::seed).toList())
+                .as(() ->
+                        "The smallest world that shows the first harm:%n%s%nAgain: -Dholdfast.simulation.seed=%d -Dholdfast.simulation.schedules=1"
+                                .formatted(
+                                        Worlds.explain(worlds.harmed.getFirst(), Setup.of(mode)),
+                                        worlds.harmed.getFirst().seed()))
+                .isEmpty();
+        return worlds;
+    }
+}
