@@ -135,7 +135,6 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         }
         spec.remove("Role");
         removeHold(spec);
-        DockerServiceGateway.removePin(spec);
         boolean node = kind.equals("node");
         if (node && spec.path("Labels").isEmpty() && text(spec, "Availability").equals("active")) {
             return Optional.empty();

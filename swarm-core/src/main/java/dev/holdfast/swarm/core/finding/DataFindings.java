@@ -61,19 +61,22 @@ public final class DataFindings {
                 : world.managers().stream()
                         .map(manager -> map.host(manager.id()))
                         .collect(Collectors.toSet());
-        List<Finding> all = new ArrayList<>();
+        // A new leader needs some seconds to hear the living nodes.
+List<SwarmNode> nodes = world.engine().withLeader().orElseThrow().nodes();
+List<String> unheard = nodes.stream().filter(SwarmNode::isUnknown).map(node -> map.host(node.id())).toList();
+List<Finding> all = new ArrayList<>();
         for (TaskMap.Service service : map.services()) {
             Homes homes = map.homes(service);
             if (!homes.left().isEmpty()) {
                 all.add(moved(service.spec(), homes, map));
             }
-            if (waits(service, map)) {
+            if (waits(service, map) && !unheard.containsAll(homes.current())) {
                 all.add(waiting(service.spec(), homes.current().getFirst()));
             } else if (service.spec().isPinned()) {
                 all.add(pinned(service.spec()));
             }
         }
-        world.engine().withLeader().orElseThrow().nodes().stream()
+        nodes.stream()
                 .filter(SwarmNode::isHeld)
                 .filter(node -> node.isReady()
                         || map.nodes().values().stream()
