@@ -99,7 +99,7 @@ class DataTest {
 
                     List<String> stopped =
                             survivor.docker("ps", "-q", "-f", "name=db").lines().toList();
-                    agent.command("heal", "now", "--yes");
+                    agent.tryCommand(SwarmTrial.REUNION, "heal", "now", "--yes").orThrow();
                     Await.untilEqual(
                             "new tasks",
                             SwarmTrial.REUNION,

@@ -62,9 +62,12 @@ public final class DataFindings {
                         .map(manager -> map.host(manager.id()))
                         .collect(Collectors.toSet());
         // A new leader needs some seconds to hear the living nodes.
-List<SwarmNode> nodes = world.engine().withLeader().orElseThrow().nodes();
-List<String> unheard = nodes.stream().filter(SwarmNode::isUnknown).map(node -> map.host(node.id())).toList();
-List<Finding> all = new ArrayList<>();
+        List<SwarmNode> nodes = world.engine().withLeader().orElseThrow().nodes();
+        List<String> unheard = nodes.stream()
+                .filter(SwarmNode::isUnknown)
+                .map(node -> map.host(node.id()))
+                .toList();
+        List<Finding> all = new ArrayList<>();
         for (TaskMap.Service service : map.services()) {
             Homes homes = map.homes(service);
             if (!homes.left().isEmpty()) {

@@ -45,8 +45,11 @@ class PinsTest {
         shop.constraints.add("node.hostname == host3");
         assertThat(DataFindings.of(shop.look().scene.world())).isEmpty();
         assertThat(shop.pass(400).plan(Rules.UNPIN)).isEmpty();
-        assertThat(shop.node(3, "m3", "host3", "worker", "active", "unknown").look().finding(Code.WAITS_FOR_HOST)).isEmpty();
-assertThat(shop.down(3).look().finding(Code.WAITS_FOR_HOST))
+        assertThat(shop.node(3, "m3", "host3", "worker", "active", "unknown")
+                        .look()
+                        .finding(Code.WAITS_FOR_HOST))
+                .isEmpty();
+        assertThat(shop.down(3).look().finding(Code.WAITS_FOR_HOST))
                 .contains("--constraint-rm 'node.hostname == host3'");
     }
 
