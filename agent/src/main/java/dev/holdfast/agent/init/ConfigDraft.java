@@ -52,7 +52,7 @@ public final class ConfigDraft implements AutoCloseable {
     public void set(String key, Object value) {
         String start = "holdfast." + key + " = ";
         // JSON is valid HOCON.
-        String json = JsonCodec.write(value);
+        String json = JsonCodec.verbatim(value);
         text = text.replaceAll("(?m)^" + Pattern.quote(start) + ".*[\"\\]]\n", "") + start + json + "\n";
     }
 

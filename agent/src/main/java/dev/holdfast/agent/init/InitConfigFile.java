@@ -1,6 +1,6 @@
 package dev.holdfast.agent.init;
 
-import com.fasterxml.jackson.databind.node.TextNode;
+import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.config.text.Durations;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -117,7 +117,7 @@ public record InitConfigFile(
             lines.add("advert-interval = " + Durations.format(settings.interval()));
         }
         // A JSON string is valid HOCON.
-        password().ifPresent(text -> lines.add("authentication.password = " + TextNode.valueOf(text)));
+        password().ifPresent(text -> lines.add("authentication.password = " + JsonCodec.verbatim(text)));
         return lines.isEmpty()
                 ? ""
                 : "\n    # These settings must be the same on all nodes.\n"

@@ -66,6 +66,11 @@ public final class JsonCodec {
         return tree(value).toString();
     }
 
+    /** {@return the value with its texts as they are, for a file} */
+    public static String verbatim(Object value) {
+        return JSON.valueToTree(value).toString();
+    }
+
     public static String indented(Object value) {
         return tree(value).toPrettyString();
     }

@@ -17,6 +17,7 @@ import dev.holdfast.swarm.core.world.Memory;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.core.world.Storage;
 import dev.holdfast.swarm.core.world.World;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -94,7 +95,7 @@ public final class Reports {
         for (int i = 0; i <= seconds; i++) {
             world = answered(world, new Question.Poll(), new Engine.Reading(seen, "", false));
         }
-        return world;
+        return answered(world, new Question.Disk(), Storage.WELL);
     }
 
     /** {@return the world a second later, with one more answer} */
