@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.Aftermath;
+import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Readmission;
@@ -69,7 +70,10 @@ final class Unpin implements Rule {
         return !Readmission.leaving(world).contains(id)
                 && seen.node(id)
                         .filter(node -> !node.isManagerByRole()
-                                || !world.timers().nodes().membershipSince(node).isWithin(KEPT_FOR_ACTION, world.now())
+                                || !Moment.later(
+                                                world.timers().nodes().membershipSince(node),
+                                                world.timers().calm().nodes().since())
+                                        .isWithin(KEPT_FOR_ACTION, world.now())
                                 || (node.manager() != null && node.manager().isReached()))
                         .isPresent();
     }
