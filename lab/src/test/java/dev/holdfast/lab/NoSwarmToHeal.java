@@ -36,7 +36,7 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
                 Await.until(
                         "the agent of " + engine.host() + " to have seen it",
                         SwarmTrial.SOON,
-                        () -> engine.host().read("state/known-managers.json").contains("\"autolock\":true"));
+                        () -> engine.host().read("state/memory.json").contains("\"autolock\":true"));
             }
             Dockerd lost = trial.manager(1);
             Dockerd survivor = trial.manager(2);
@@ -49,7 +49,7 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
                             "rm",
                             survivor.host()
                                     .folder()
-                                    .resolve("state/known-managers.json")
+                                    .resolve("state/memory.json")
                                     .toString());
             trial.agent(survivor).restart();
             leavesAlone(trial, survivor, "NO_LEADER", "autolock");

@@ -56,6 +56,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     /** The time between reports. */
     public static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
 
+    private static final Duration JUST_EXCHANGED = Duration.ofMillis(900);
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
     /** Short, because shutdown waits for it. */
@@ -297,7 +298,10 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private void sendReport(String name) {
         try {
-            var _ = ask(name, new PeerRequest.Report(own.get()), REPORT_TIMEOUT);
+            // The answer to its report has carried this agent's. One exchange serves both.
+            if (!reports.cameWithin(name, JUST_EXCHANGED)) {
+                var _ = report(name, REPORT_TIMEOUT);
+            }
             if (!membership.isKnownTo(name)
                     && ask(name, new PeerRequest.Members(membership.list()), REPORT_TIMEOUT)
                             instanceof PeerReply.Members(MemberList theirs)) {

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.host.HealClock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -41,6 +42,11 @@ final class PeerReports {
     synchronized void recordGoodbye(String agent, boolean isShutdown) {
         Moment now = HealClock.system().moment();
         hosts.computeIfPresent(agent, (_, host) -> isShutdown ? host.leaves(now) : host.handsOver(now));
+    }
+
+    synchronized boolean cameWithin(String agent, Duration time) {
+        Hosts.Host host = hosts.get(agent);
+        return host != null && host.heard().isWithin(time, HealClock.system().moment());
     }
 
     synchronized List<Hosts.Host> all() {
