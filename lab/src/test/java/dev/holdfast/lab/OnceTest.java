@@ -76,10 +76,13 @@ class OnceTest {
                         "node.id==" + leader.get("/info").at("/Swarm/NodeID").asText(),
                         "writer");
             }
-            home = engines.stream()
-                    .filter(engine -> !engine.docker("ps", "-q").isEmpty())
-                    .findFirst()
-                    .orElseThrow();
+            home = Await.value(
+                    "an engine to list the task",
+                    SOON,
+                    () -> engines.stream()
+                            .filter(engine -> !engine.docker("ps", "-q").isEmpty())
+                            .findFirst()
+                            .orElse(null));
             agent = agent(home);
             if (workers > 0) {
                 agent(leader);

@@ -121,6 +121,7 @@ class PeerCodecTest {
                 assertThat(type.isPrimitive()
                                 || type.isEnum()
                                 || type == Boolean.class
+                                || type == Integer.class
                                 || type == String.class
                                 || type == List.class
                                 || type == Set.class

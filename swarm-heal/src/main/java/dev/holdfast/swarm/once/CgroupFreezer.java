@@ -3,6 +3,7 @@ package dev.holdfast.swarm.once;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -81,24 +82,52 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
                     // An engine that hangs would cost its time-out for each.
                     return;
                 }
-                groups.put(container, groupOf(container, pid.getAsLong()));
+                String group = groupOf(container, proc.resolve(Long.toString(pid.getAsLong())));
+                groups.put(container, group.isEmpty() ? inEnginesNamespace(container, pid.getAsLong()) : group);
             }
         }
     }
 
     /** Asks the process, because any user can make a group with the container's name. The process may be in a subgroup. */
-    private String groupOf(String container, long pid) {
+    private String groupOf(String container, Path process) {
         String controller = root.endsWith("freezer") ? "(?:[^:]*,)?freezer(?:,[^:]*)?" : "";
         Pattern line = Pattern.compile(
                 "(?m)^\\d+:" + controller + ":/(\\P{Cc}*?" + Pattern.quote(container) + "[\\w.]*)(?:/|$)");
         try {
-            Matcher found = line.matcher(Files.readString(proc.resolve(pid + "/cgroup"), StandardCharsets.ISO_8859_1));
+            Matcher found = line.matcher(Files.readString(process.resolve("cgroup"), StandardCharsets.ISO_8859_1));
             return found.find() && !found.group(1).startsWith("..")
                     ? root.resolve(found.group(1)).toString()
                     : "";
         } catch (IOException e) {
             LOG.debug("looking for the control group of {}: {}", container, e.toString());
             return "";
+        }
+    }
+
+    /** An engine in a pid namespace tells the id there. A user could give a process that id, but not a group that root owns. */
+    private String inEnginesNamespace(String container, long pid) {
+        Pattern ids = Pattern.compile("(?m)^NSpid:.*\\t" + pid + "\\b");
+        try (DirectoryStream<Path> processes = Files.newDirectoryStream(proc, "[0-9]*")) {
+            for (Path process : processes) {
+                String group = groupOf(container, process);
+                if (!group.isEmpty() && isGenuine(process, ids, Path.of(group))) {
+                    return group;
+                }
+            }
+        } catch (IOException e) {
+            LOG.debug("looking for the process of {}: {}", container, e.toString());
+        }
+        return "";
+    }
+
+    private boolean isGenuine(Path process, Pattern ids, Path group) {
+        try {
+            return Files.getOwner(group).equals(Files.getOwner(root))
+                    && ids.matcher(Files.readString(process.resolve("status"), StandardCharsets.ISO_8859_1))
+                            .find();
+        } catch (IOException _) {
+            // It has ended meanwhile.
+            return false;
         }
     }
 

@@ -75,6 +75,18 @@ class CgroupFreezerTest {
     }
 
     @Test
+    void anEngineInAPidNamespaceTellsTheIdThere() throws IOException {
+        Files.writeString(root.resolve("proc/11/status"), "NSpid:\t11\t7\t1\n");
+        Files.writeString(root.resolve("proc/12/status"), "NSpid:\t12\t77\t1\n");
+        try (CgroupFreezer next =
+                new CgroupFreezer(root, root.resolve("proc"), new FreezeWatchdog("next", ""), _ -> true)) {
+            next.locate(List.of(FIRST, SECOND), _ -> OptionalLong.of(7));
+            assertThat(next.canFreeze(FIRST)).isTrue();
+            assertThat(next.canFreeze(SECOND)).isFalse();
+        }
+    }
+
+    @Test
     void anAgentThatStartsWhileTheEngineHangsKnowsTheGroups() {
         try (CgroupFreezer next = new CgroupFreezer(root, root, new FreezeWatchdog("next", ""), _ -> true)) {
             next.remember(freezer.groups(List.of(FIRST)));
