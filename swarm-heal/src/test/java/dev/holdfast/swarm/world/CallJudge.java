@@ -179,7 +179,7 @@ final class CallJudge {
         };
     }
 
-    private boolean hasMade(Host host, Change change) {
+    boolean hasMade(Host host, Change change) {
         return made.stream().anyMatch(call -> call.host() == host && call.change() == change);
     }
 

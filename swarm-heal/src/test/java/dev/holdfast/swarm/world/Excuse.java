@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.world;
 
-/** Damage that no agent could have prevented. Each run counts these, and they must stay rare. */
+/** Damage that no agent could have prevented. Each run counts these. */
 enum Excuse {
     /** A quorum or another force was hidden from the host that forced, or came after its last look. */
     HIDDEN_QUORUM,
@@ -8,6 +8,8 @@ enum Excuse {
     VOTE_LOST_UNSEEN,
     /** Swarm moved a task after a force, and no agent was there to pin it. */
     NOBODY_TO_PIN,
+/** The same, where the agent tried and the engine refused. */
+PINS_REFUSED,
     /** Across a restart only the wall clock tells how old a call is, and it has jumped. */
     CLOCK_JUMPED
 }

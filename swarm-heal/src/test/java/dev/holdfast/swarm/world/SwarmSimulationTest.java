@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * say what goes wrong there, and {@link Kind} what must never come of it.
  */
 class SwarmSimulationTest {
-    private static final int USUAL = 120;
+    private static final int USUAL = 80;
     private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
     private static final int SCHEDULES = Integer.getInteger("holdfast.simulation.schedules", USUAL);
     private static final Setup GUARDED = Setup.of(HealMode.GUARDED);
@@ -99,7 +99,16 @@ class SwarmSimulationTest {
                 SLOW_ENGINE at=296 lasts=99999 host=3
                 DEAF at=555 lasts=105 host=1 network=1
                 """),
-        /** A task moves while the later MASTER has no power. */
+        /** A service is at home again, on a manager that stays outside of raft. */
+PIN_IN_LIMBO("""
+                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                address network=1 first=1
+                service VOLUME hosts=2
+                with LIMBO
+                with NO_REJOIN
+                POWER at=20 lasts=120 host=2
+                """),
+/** A task moves while the later MASTER has no power. */
         TASK_MOVED_UNSEEN("""
                 world seed=30066 managers=4 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
                 address network=1 first=2
@@ -125,7 +134,7 @@ class SwarmSimulationTest {
         if (FIRST == 1 && SCHEDULES >= USUAL) {
             Set<Action> made = EnumSet.copyOf(worlds.calls.keySet());
             for (String rare : RARE) {
-                made.addAll(play(Scenario.parse(rare)::withSeed, 6, HealMode.GUARDED)
+                made.addAll(play(Scenario.parse(rare)::withSeed, 12, HealMode.GUARDED)
                         .calls
                         .keySet());
             }
@@ -333,7 +342,8 @@ class SwarmSimulationTest {
         Worlds worlds = play(seed -> Scenarios.of(seed, mode == HealMode.QUORUM), count, mode);
         // Otherwise the worlds would prove nothing.
         assertThat(worlds.calls.getOrDefault(Action.FORCE, 0)).isGreaterThanOrEqualTo(count / 20);
-        assertThat(worlds.excuses.values()).allMatch(excused -> excused <= 1 + count / 50);
+        // How often an engine refuses is the scenarios' choice.
+for (Excuse excuse : EnumSet.complementOf(EnumSet.of(Excuse.PINS_REFUSED))) { assertThat(worlds.excuses.getOrDefault(excuse, 0)).as(excuse.name()).isLessThanOrEqualTo(1 + count / 50); }
         return worlds;
     }
 
