@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
@@ -168,7 +169,7 @@ final class RestartEngine implements Rule {
             return new Plan.Wait(Reason.SETTLING, fault.text(), until);
         }
         // A restart opens no firewall.
-        return tried(after, act -> !isWithForce(act))
+        return hadSecondChance(after, reason)
                         || (split && faults.stream().anyMatch(each -> each.kind() == CheckResult.Kind.OVERLAY))
                 ? new Plan.Refuse(Reason.NO_CURE, fault.text())
                 : restart(world, false, reason, fault.text());
@@ -195,7 +196,12 @@ final class RestartEngine implements Rule {
                 .anyMatch(which);
     }
 
-    private static boolean isWithForce(Plan.Act act) {
+    /** A crash may have come before the call. On a dead network no task runs, so one more try costs little. */
+private static boolean hadSecondChance(Aftermath after, Reason fault) {
+List<Result> tries = after.since().of(Action.RESTART_ENGINE).stream().filter(entry -> !isWithForce(entry.act())).map(History.Entry::result).toList();
+return !tries.isEmpty() && !(fault == Reason.NETWORK_DEAD && tries.equals(List.of(Result.UNKNOWN))); }
+
+private static boolean isWithForce(Plan.Act act) {
         return act.call() instanceof Call.RestartEngine restart && restart.withForce();
     }
 

@@ -258,9 +258,13 @@ class RestartEngineTest {
         host.result = result;
         host.force().run(seconds).observe();
         if (result == Result.UNKNOWN) {
-            host.scene.restart();
-        }
-        host.proxy = new StandaloneContainer("c9", "proxy", false, meant, cameBack ? host.now() : Instant.EPOCH);
-        assertThat(host.run(60).count(Action.START_CONTAINER)).isEqualTo(starts);
-    }
+            host.scene.restart(); host.result = Result.SUCCESS; } host.proxy = new StandaloneContainer("c9", "proxy", false, meant, cameBack ? host.now() : Instant.EPOCH);
+        assertThat(host.run(60).count(Action.START_CONTAINER)).isEqualTo(starts); }
+
+@Test void aStartThatACrashMayHavePreventedIsRepeated() {
+host.proxy = new StandaloneContainer("c9", "proxy", true, true, Instant.EPOCH);
+host.force().run(10);
+host.result = Result.UNKNOWN;
+host.proxy = new StandaloneContainer("c9", "proxy", false, true, Instant.EPOCH);
+assertThat(host.run(60).count(Action.START_CONTAINER)).isGreaterThan(1); }
 }
