@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.world;
 
+import java.util.HashMap;
 import dev.holdfast.swarm.core.world.Question;
 import java.time.Duration;
 import java.time.Instant;
@@ -66,8 +67,8 @@ final class Docker {
 
     final List<Store.Task> containers = new ArrayList<>();
 
-    /** The ids of the tasks that were stopped in good order. */
-    final Set<String> exited = new HashSet<>();
+    /** When each task was stopped in good order, by id. */
+final Map<String, Instant> exited = new HashMap<>();
 
     boolean standaloneRuns = true;
     boolean standaloneAttached = true;
@@ -164,7 +165,7 @@ final class Docker {
     }
 
     private void stopTasks() {
-        containers.forEach(task -> exited.add(task.id()));
+        containers.forEach(task -> exited.put(task.id(), host.wall()));
         containers.clear();
         session = false;
         host.event(Question.Change.CONTAINER);

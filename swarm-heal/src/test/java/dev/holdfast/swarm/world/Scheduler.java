@@ -98,8 +98,8 @@ final class Scheduler {
         if (host.docker.containers.contains(task)) {
             world.data.runs(branch, task);
         } else if (service.spec().kind() == Scenario.Service.Kind.ON_FAILURE
-                && host.docker.exited.contains(task.id())) {
-            branch.store = branch.store.with(task.in("complete", host.wall()).givenUp());
+                && host.docker.exited.containsKey(task.id())) {
+            branch.store = branch.store.with(task.in("complete", host.docker.exited.get(task.id())).givenUp());
             host.tell("leaves " + service.id() + " stopped");
         } else {
             replace(branch, task.in("failed", host.wall()));

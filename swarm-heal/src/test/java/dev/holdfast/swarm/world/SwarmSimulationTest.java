@@ -160,8 +160,10 @@ PIN_IN_LIMBO("""
         }
     }
 
-    @Test
-    void aWorldIsTheSameEachTime() {
+    /** The agent crashes right before both cures of a dead network. */
+@Test void aCureThatWasOnlyAnnouncedDoesNotCount() { assertThat(Worlds.harm(Scenarios.of(3047, false), GUARDED)).isNull(); }
+
+@Test void aWorldIsTheSameEachTime() {
         for (long seed = 1; seed <= 5; seed++) {
             Scenario scenario = Scenarios.of(seed, false);
             assertThat(Worlds.story(Scenario.parse(scenario.toString()), GUARDED))
