@@ -108,6 +108,14 @@ PIN_IN_LIMBO("""
                 with NO_REJOIN
                 POWER at=20 lasts=120 host=2
                 """),
+/** The port of a manager's old entry answers, because the same host has joined again. */
+OLD_ENTRY_ANSWERS("""
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                address network=1 first=2
+                REJOINED at=20 lasts=99999 host=2
+                REJOINED at=21 lasts=99999 host=1
+                POWER at=30 lasts=99999 host=3
+                """),
 /** A task moves while the later MASTER has no power. */
         TASK_MOVED_UNSEEN("""
                 world seed=30066 managers=4 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0

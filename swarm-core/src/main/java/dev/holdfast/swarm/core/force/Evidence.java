@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.force;
 
+import java.util.Objects;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.data.Outage;
@@ -102,7 +103,12 @@ public final class Evidence {
                 .toList();
     }
 
-    public static Answer answer(Manager manager, World world) {
+    /** {@return whether that node has the manager's address} After a rejoin a host has two entries, and one engine. */
+static boolean isAt(Manager manager, String nodeId, World world) {
+return manager.id().equals(nodeId) || (manager.endpoint() != null && world.managers().stream().anyMatch(one -> one.id().equals(nodeId) && Objects.equals(manager.endpoint(), one.endpoint()))); }
+
+public static Answer answer(Manager manager, World world) {
+if (!manager.id().equals(world.nodeId()) && isAt(manager, world.nodeId(), world)) { return Answer.SILENT; }
         return sighting(manager, world)
                 .map(seen ->
                         seen.answeredWithin(world.settings().heal().hold(), world.now()) || seen.silentSince() == null

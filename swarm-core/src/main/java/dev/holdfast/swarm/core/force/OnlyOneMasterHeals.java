@@ -35,7 +35,7 @@ final class OnlyOneMasterHeals implements OverridableCondition {
             if (Evidence.answers(manager, world)
                     && !Evidence.agentOf(manager, world)
                             .filter(host -> host.heard().isWithin(SwarmSnapshot.MAX_AGE, world.now())
-                                    && host.report().nodeId().equals(manager.id()))
+                                    && Evidence.isAt(manager, host.report().nodeId(), world))
                             .isPresent()) {
                 return new Plan.Refuse(Reason.AGENT_NOT_ASKED, Evidence.name(manager, world));
             }
