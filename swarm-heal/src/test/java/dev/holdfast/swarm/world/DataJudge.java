@@ -86,7 +86,11 @@ final class DataJudge {
                     Harm.Kind.PARTED_FROM_DATA,
                     "s%d starts on %s, and its data is on %s".formatted(task.service(), host, home));
         } else {
-            Host healer = branch.root.host; world.excuse(healer.has(Fault.Kind.REFUSALS) && world.calls.hasMade(healer, CallJudge.Change.PIN) ? Excuse.PINS_REFUSED : Excuse.NOBODY_TO_PIN);
+            Host healer = branch.root.host;
+            world.excuse(
+                    healer.has(Fault.Kind.REFUSALS) && world.calls.hasMade(healer, CallJudge.Change.PIN)
+                            ? Excuse.PINS_REFUSED
+                            : Excuse.NOBODY_TO_PIN);
         }
     }
 }

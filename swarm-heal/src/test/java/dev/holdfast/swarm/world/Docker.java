@@ -1,11 +1,10 @@
 package dev.holdfast.swarm.world;
 
-import java.util.HashMap;
 import dev.holdfast.swarm.core.world.Question;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -68,7 +67,7 @@ final class Docker {
     final List<Store.Task> containers = new ArrayList<>();
 
     /** When each task was stopped in good order, by id. */
-final Map<String, Instant> exited = new HashMap<>();
+    final Map<String, Instant> exited = new HashMap<>();
 
     boolean standaloneRuns = true;
     boolean standaloneAttached = true;

@@ -206,7 +206,7 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
             return down();
         }
         long takes = host.has(Fault.Kind.SLOW_ENGINE) ? world.between(10, 40) : 500 + host.random.nextInt(8500);
-        boolean works = host.random.nextInt(10) > 0;
+        boolean works = host.random.nextInt(engine.stopped ? 2 : 10) > 0;
         // The engine answers soon after its node is ready.
         engine.force(takes - host.random.nextInt(500), works, true);
         process.pass(takes);

@@ -8,8 +8,8 @@ enum Excuse {
     VOTE_LOST_UNSEEN,
     /** Swarm moved a task after a force, and no agent was there to pin it. */
     NOBODY_TO_PIN,
-/** The same, where the agent tried and the engine refused. */
-PINS_REFUSED,
+    /** The same, where the agent tried and the engine refused. */
+    PINS_REFUSED,
     /** Across a restart only the wall clock tells how old a call is, and it has jumped. */
     CLOCK_JUMPED
 }

@@ -99,7 +99,8 @@ final class Scheduler {
             world.data.runs(branch, task);
         } else if (service.spec().kind() == Scenario.Service.Kind.ON_FAILURE
                 && host.docker.exited.containsKey(task.id())) {
-            branch.store = branch.store.with(task.in("complete", host.docker.exited.get(task.id())).givenUp());
+            branch.store = branch.store.with(
+                    task.in("complete", host.docker.exited.get(task.id())).givenUp());
             host.tell("leaves " + service.id() + " stopped");
         } else {
             replace(branch, task.in("failed", host.wall()));

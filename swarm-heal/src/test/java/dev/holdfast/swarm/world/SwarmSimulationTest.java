@@ -100,7 +100,7 @@ class SwarmSimulationTest {
                 DEAF at=555 lasts=105 host=1 network=1
                 """),
         /** A service is at home again, on a manager that stays outside of raft. */
-PIN_IN_LIMBO("""
+        PIN_IN_LIMBO("""
                 world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
                 address network=1 first=1
                 service VOLUME hosts=2
@@ -108,15 +108,15 @@ PIN_IN_LIMBO("""
                 with NO_REJOIN
                 POWER at=20 lasts=120 host=2
                 """),
-/** The port of a manager's old entry answers, because the same host has joined again. */
-OLD_ENTRY_ANSWERS("""
+        /** The port of a manager's old entry answers, because the same host has joined again. */
+        OLD_ENTRY_ANSWERS("""
                 world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
                 address network=1 first=2
                 REJOINED at=20 lasts=99999 host=2
                 REJOINED at=21 lasts=99999 host=1
                 POWER at=30 lasts=99999 host=3
                 """),
-/** A task moves while the later MASTER has no power. */
+        /** A task moves while the later MASTER has no power. */
         TASK_MOVED_UNSEEN("""
                 world seed=30066 managers=4 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
                 address network=1 first=2
@@ -169,9 +169,13 @@ OLD_ENTRY_ANSWERS("""
     }
 
     /** The agent crashes right before both cures of a dead network. */
-@Test void aCureThatWasOnlyAnnouncedDoesNotCount() { assertThat(Worlds.harm(Scenarios.of(3047, false), GUARDED)).isNull(); }
+    @Test
+    void aCureThatWasOnlyAnnouncedDoesNotCount() {
+        assertThat(Worlds.harm(Scenarios.of(3047, false), GUARDED)).isNull();
+    }
 
-@Test void aWorldIsTheSameEachTime() {
+    @Test
+    void aWorldIsTheSameEachTime() {
         for (long seed = 1; seed <= 5; seed++) {
             Scenario scenario = Scenarios.of(seed, false);
             assertThat(Worlds.story(Scenario.parse(scenario.toString()), GUARDED))
@@ -353,7 +357,9 @@ OLD_ENTRY_ANSWERS("""
         // Otherwise the worlds would prove nothing.
         assertThat(worlds.calls.getOrDefault(Action.FORCE, 0)).isGreaterThanOrEqualTo(count / 20);
         // How often an engine refuses is the scenarios' choice.
-for (Excuse excuse : EnumSet.complementOf(EnumSet.of(Excuse.PINS_REFUSED))) { assertThat(worlds.excuses.getOrDefault(excuse, 0)).as(excuse.name()).isLessThanOrEqualTo(1 + count / 50); }
+        for (Excuse excuse : EnumSet.complementOf(EnumSet.of(Excuse.PINS_REFUSED))) {
+            assertThat(worlds.excuses.getOrDefault(excuse, 0)).as(excuse.name()).isLessThanOrEqualTo(1 + count / 50);
+        }
         return worlds;
     }
 

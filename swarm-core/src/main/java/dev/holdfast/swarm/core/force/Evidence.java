@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.force;
 
-import java.util.Objects;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.data.Outage;
@@ -18,6 +17,7 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -104,11 +104,18 @@ public final class Evidence {
     }
 
     /** {@return whether that node has the manager's address} After a rejoin a host has two entries, and one engine. */
-static boolean isAt(Manager manager, String nodeId, World world) {
-return manager.id().equals(nodeId) || (manager.endpoint() != null && world.managers().stream().anyMatch(one -> one.id().equals(nodeId) && Objects.equals(manager.endpoint(), one.endpoint()))); }
+    static boolean isAt(Manager manager, String nodeId, World world) {
+        return manager.id().equals(nodeId)
+                || (manager.endpoint() != null
+                        && world.managers().stream()
+                                .anyMatch(one ->
+                                        one.id().equals(nodeId) && Objects.equals(manager.endpoint(), one.endpoint())));
+    }
 
-public static Answer answer(Manager manager, World world) {
-if (!manager.id().equals(world.nodeId()) && isAt(manager, world.nodeId(), world)) { return Answer.SILENT; }
+    public static Answer answer(Manager manager, World world) {
+        if (!manager.id().equals(world.nodeId()) && isAt(manager, world.nodeId(), world)) {
+            return Answer.SILENT;
+        }
         return sighting(manager, world)
                 .map(seen ->
                         seen.answeredWithin(world.settings().heal().hold(), world.now()) || seen.silentSince() == null

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.rules;
 
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
@@ -15,6 +14,7 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.Aftermath;
 import dev.holdfast.swarm.core.services.NetworkCheck;
@@ -197,11 +197,15 @@ final class RestartEngine implements Rule {
     }
 
     /** A crash may have come before the call. On a dead network no task runs, so one more try costs little. */
-private static boolean hadSecondChance(Aftermath after, Reason fault) {
-List<Result> tries = after.since().of(Action.RESTART_ENGINE).stream().filter(entry -> !isWithForce(entry.act())).map(History.Entry::result).toList();
-return !tries.isEmpty() && !(fault == Reason.NETWORK_DEAD && tries.equals(List.of(Result.UNKNOWN))); }
+    private static boolean hadSecondChance(Aftermath after, Reason fault) {
+        List<Result> tries = after.since().of(Action.RESTART_ENGINE).stream()
+                .filter(entry -> !isWithForce(entry.act()))
+                .map(History.Entry::result)
+                .toList();
+        return !tries.isEmpty() && !(fault == Reason.NETWORK_DEAD && tries.equals(List.of(Result.UNKNOWN)));
+    }
 
-private static boolean isWithForce(Plan.Act act) {
+    private static boolean isWithForce(Plan.Act act) {
         return act.call() instanceof Call.RestartEngine restart && restart.withForce();
     }
 

@@ -164,7 +164,8 @@ class RestartEngineTest {
             stale+other is down,  30,    5, 3, 3, refuse would-lose-quorum
             dead,                 30,    5, 2, 3, refuse would-lose-quorum
             dead,                 30,    5, 2, 2, refuse would-lose-quorum
-            dead+tried,           30,    5, 1, 1, refuse no-cure
+            dead+tried,           30,    5, 1, 1, restart-engine network-dead
+            dead+tried+tried,     30,    5, 1, 1, refuse no-cure
             dead+no command,      30,    5, 1, 1, refuse network-dead
             dead+observe,         30,    5, 1, 1, would-restart-engine network-dead
             dead+JOB,             30,    5, 1, 1, refuse restart-unsafe
@@ -258,13 +259,19 @@ class RestartEngineTest {
         host.result = result;
         host.force().run(seconds).observe();
         if (result == Result.UNKNOWN) {
-            host.scene.restart(); host.result = Result.SUCCESS; } host.proxy = new StandaloneContainer("c9", "proxy", false, meant, cameBack ? host.now() : Instant.EPOCH);
-        assertThat(host.run(60).count(Action.START_CONTAINER)).isEqualTo(starts); }
+            host.scene.restart();
+            host.result = Result.SUCCESS;
+        }
+        host.proxy = new StandaloneContainer("c9", "proxy", false, meant, cameBack ? host.now() : Instant.EPOCH);
+        assertThat(host.run(60).count(Action.START_CONTAINER)).isEqualTo(starts);
+    }
 
-@Test void aStartThatACrashMayHavePreventedIsRepeated() {
-host.proxy = new StandaloneContainer("c9", "proxy", true, true, Instant.EPOCH);
-host.force().run(10);
-host.result = Result.UNKNOWN;
-host.proxy = new StandaloneContainer("c9", "proxy", false, true, Instant.EPOCH);
-assertThat(host.run(60).count(Action.START_CONTAINER)).isGreaterThan(1); }
+    @Test
+    void aStartThatACrashMayHavePreventedIsRepeated() {
+        host.proxy = new StandaloneContainer("c9", "proxy", true, true, Instant.EPOCH);
+        host.force().run(10);
+        host.result = Result.UNKNOWN;
+        host.proxy = new StandaloneContainer("c9", "proxy", false, true, Instant.EPOCH);
+        assertThat(host.run(60).count(Action.START_CONTAINER)).isGreaterThan(1);
+    }
 }
