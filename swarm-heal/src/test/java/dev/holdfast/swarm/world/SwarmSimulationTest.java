@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The real loop with all its rules, in simulated clusters of 2 to 9 hosts, on a virtual clock. {@link Fault.Kind} and {@link Scenario.Trait}
@@ -168,10 +169,11 @@ class SwarmSimulationTest {
         }
     }
 
-    /** The agent crashes right before both cures of a dead network. */
-    @Test
-    void aCureThatWasOnlyAnnouncedDoesNotCount() {
-        assertThat(Worlds.harm(Scenarios.of(3047, false), GUARDED)).isNull();
+    /** The agent crashes right before both cures of a dead network, or before three starts of a service. */
+    @ParameterizedTest
+    @ValueSource(longs = {3047, 5604})
+    void aCureThatWasOnlyAnnouncedDoesNotCount(long seed) {
+        assertThat(Worlds.harm(Scenarios.of(seed, false), GUARDED)).isNull();
     }
 
     @Test

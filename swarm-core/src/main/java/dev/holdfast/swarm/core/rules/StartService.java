@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.Aftermath;
 import dev.holdfast.swarm.core.services.StoppedTasks;
@@ -79,6 +80,10 @@ final class StartService implements Rule {
                 .filter(entry -> entry.call().subject().equals(service.id()))
                 .toList();
         return tries.isEmpty()
-                || (tries.size() < MAX_TRIES && !tries.getLast().ended().isWithin(SOON.multipliedBy(2), world.now()));
+                || (tries.stream()
+                                        .filter(entry -> entry.result() != Result.UNKNOWN)
+                                        .count()
+                                < MAX_TRIES
+                        && !tries.getLast().ended().isWithin(SOON.multipliedBy(2), world.now()));
     }
 }
