@@ -439,7 +439,7 @@ final class SwarmTrial {
         return agent.host()
                 .read("state/heal-journal.jsonl")
                 .lines()
-                .filter(line -> line.contains(part))
+                .filter(line -> line.contains("\"action\":\"force\"") && line.contains(part))
                 .count();
     }
 

@@ -174,7 +174,7 @@ class OperatorTest {
 
     @Test
     void aForceThatLeftTheNetworkDeadIsNeitherHealedNorNothing() {
-        outcome = "{\"result\": \"network-dead\", \"detail\": \"200\"}";
+        outcome = "{\"result\": \"success\", \"networkWorks\": false, \"detail\": \"200\"}";
         assertThat(run(Terminal.NONE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).contains("its overlay network is dead").doesNotContain("nothing was forced");
     }

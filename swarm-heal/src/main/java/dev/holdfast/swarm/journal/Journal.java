@@ -90,14 +90,14 @@ public final class Journal {
     /** Records that a call is about to be made. After an exception it must not be. */
     public synchronized History.Entry begin(long id, Plan.Act act) throws IOException {
         writeNotes();
-        write(History.Entry.begin(id, act, clock.moment()));
+        write(JournalCodec.call(History.Entry.begin(id, act, clock.moment())));
         return publish(History.Entry.begin(id, act, clock.moment()));
     }
 
     /** Records that its arguments have changed meanwhile. */
     public synchronized History.Entry amend(History.Entry entry, Plan.Act act) throws IOException {
         History.Entry amended = History.Entry.begin(entry.id(), act, entry.begun());
-        write(amended);
+        write(JournalCodec.amended(amended));
         return publish(amended);
     }
 
@@ -114,7 +114,7 @@ public final class Journal {
         // An interrupted thread can't write.
         boolean interrupted = Thread.interrupted();
         try {
-            write(ended);
+            write(JournalCodec.call(ended));
         } catch (IOException e) {
             LOG.warn("Swarm: cannot write the journal: {}", StateFolder.explain(e));
         } finally {
@@ -131,8 +131,7 @@ public final class Journal {
         return entry;
     }
 
-    private void write(History.Entry entry) throws IOException {
-        String line = JournalCodec.call(entry);
+    private void write(String line) throws IOException {
         writeFailed = true;
         folder.withReserve(line.length(), () -> folder.append(FILE, line));
         writeFailed = false;

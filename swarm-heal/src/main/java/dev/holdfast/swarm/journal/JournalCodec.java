@@ -47,6 +47,15 @@ final class JournalCodec {
     }
 
     static String call(History.Entry entry) {
+        return object(entry).toString();
+    }
+
+    /** It has an event of its own, so that whoever counts calls does not count it. */
+    static String amended(History.Entry entry) {
+        return object(entry).put("event", "amended").toString();
+    }
+
+    private static ObjectNode object(History.Entry entry) {
         boolean begins = entry.result() == Result.RUNNING;
         boolean force = entry.act().action() == Action.FORCE;
         ObjectNode line = line(
@@ -60,8 +69,7 @@ final class JournalCodec {
                     .put("begun", entry.begun().wall().toString());
         }
         return line.put("detail", begins ? entry.act().explanation() : entry.answer())
-                .set("call", StateFolder.JSON.valueToTree(entry.call()))
-                .toString();
+                .set("call", StateFolder.JSON.valueToTree(entry.call()));
     }
 
     private static ObjectNode line(Instant at, String event) {
