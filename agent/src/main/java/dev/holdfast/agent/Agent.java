@@ -54,6 +54,7 @@ import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.VrrpEngine;
@@ -113,7 +114,7 @@ public final class Agent {
     private final NotifyHooks notifier = new NotifyHooks(this::scriptsMayForce);
     private final EventPublisher events = new EventPublisher();
     private final Timeline timeline = new Timeline();
-    private final MasterStateTracker mastership = new MasterStateTracker(System::nanoTime);
+    private final MasterStateTracker mastership = new MasterStateTracker();
     private final TransitionLog transitions;
     private final PriorityLog priorityChanges;
     private final Trackers trackers;
@@ -481,7 +482,8 @@ public final class Agent {
         return switch (request) {
             case PeerRequest.Status status -> views.answer(status);
             case PeerRequest.Probe probe -> probes.answer(probe);
-            default -> swarm.answer(from, request);
+            default ->
+                swarm.healer().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED, "");
         };
     }
 

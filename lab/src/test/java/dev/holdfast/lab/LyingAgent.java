@@ -10,6 +10,7 @@ import dev.holdfast.peer.RefusalLog.PeerCounters;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -112,7 +113,10 @@ final class LyingAgent {
                 null,
                 null,
                 Serving.NONE,
-                null);
+                null,
+                null,
+                null,
+                ForceNews.NONE);
     }
 
     private List<PeerRequest> requests() {

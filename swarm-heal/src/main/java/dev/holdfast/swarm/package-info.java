@@ -1,5 +1,5 @@
 /**
- * Decides and performs the healing of a Docker Swarm.
+ * Runs the healing of a Docker Swarm. Its decisions are in {@code swarm-core}.
  */
 @NullMarked
 package dev.holdfast.swarm;

@@ -74,7 +74,7 @@ class LargeSwarmTest {
                 URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
         rig.methods.put("services", _ -> engine.services());
         rig.methods.put("tasks", _ -> engine.tasks());
-        rig.methods.put("allContainers", _ -> engine.allContainers());
+        rig.methods.put("containers", _ -> engine.containers());
         World before = rig.restart().run(1).loop.world();
 
         // A new agent knows only what the files say.

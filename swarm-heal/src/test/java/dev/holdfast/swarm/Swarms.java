@@ -47,7 +47,8 @@ public final class Swarms {
     /** The same as nodes, which is how a leader lists them. */
     public static List<SwarmNode> nodes(List<Manager> managers) {
         return managers.stream()
-                .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", 10, Set.of(), m))
+                .map(m -> new SwarmNode(
+                        m.id(), m.hostname(), "manager", "active", "ready", "", 10, Set.of(), m, SwarmNode.Traits.NONE))
                 .toList();
     }
 
@@ -63,7 +64,17 @@ public final class Swarms {
     public static EngineReplies hasLeader(int count, int leader, long index) {
         EngineInfo info = new EngineInfo("active", true, "m1", "10.0.0.1", "", managers(count, 0), CLUSTER);
         List<SwarmNode> nodes = managers(count, leader).stream()
-                .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", index, Set.of(), m))
+                .map(m -> new SwarmNode(
+                        m.id(),
+                        m.hostname(),
+                        "manager",
+                        "active",
+                        "ready",
+                        "",
+                        index,
+                        Set.of(),
+                        m,
+                        SwarmNode.Traits.NONE))
                 .toList();
         return new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes));
     }

@@ -13,8 +13,6 @@ import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.gate.OwnReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.PeerReply;
-import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -42,25 +40,21 @@ public final class PeerChannelWiring implements AutoCloseable {
      *
      * @param master whether this host is MASTER of anything
      * @param healer empty while the Swarm is not watched
-     * @param managers answers requests about the managers of the Swarm, for the status and for test packets
+     * @param others answers requests about the Swarm, for the status and for test packets
      * @param host has the member list and the agents' keys
      */
     public PeerChannelWiring(
             BooleanSupplier master,
             Supplier<Optional<Reconciler>> healer,
-            PeerRequestHandler managers,
+            PeerRequestHandler others,
             ClusterHost host) {
         this.membership = host.membership();
         this.master = master;
         this.healer = healer;
-        // An agent that does not watch the Swarm can't make promises.
-        PeerRequestHandler healing = (from, request) -> healer.get()
-                .<PeerRequestHandler>map(loop -> loop::answer)
-                .orElse((_, _) -> new PeerReply.Refused(Reason.DISABLED.label(), Reason.DISABLED.text()))
-                .answer(from, request);
+
         this.messenger = new PeerMessenger(
                 new PeerRequestRouter(
-                        this::report, () -> SwarmAddresses.managers(world()), new TcpManagerProbe(), healing, managers),
+                        this::report, () -> SwarmAddresses.managers(world()), new TcpManagerProbe(), others),
                 this::report,
                 LocalAddresses.ofThisHost()::current,
                 () -> nodes.of(world()),

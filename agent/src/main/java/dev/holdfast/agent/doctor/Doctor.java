@@ -136,11 +136,11 @@ public final class Doctor {
                 agents.isPresent() ? doctor.packets(agent) : List.of("packets between the hosts: no agent runs here");
         if (agents.isPresent()) {
             progress.accept("the status of the agents");
+            boolean sameFile = agents.get().file().equals(file.toString());
             doctor.add(agents.get()
                     .findings()
                     // This host's file was checked above, with better commands.
-                    .filter(problem -> problem.code() == Code.CONFIGURATION_REFUSED
-                            || !problem.remedy().contains("holdfast check " + file))
+                    .filter(problem -> !(sameFile && HostFindings.isOwnWarning(problem)))
                     .toList());
         } else {
             doctor.unseen.add("the other agents: no agent runs here that could ask them");

@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the healer and the keepers. Replaces them when a reload names another Docker engine, and stops them when it disables the Swarm. */
+/** Runs the healer and the guard of once tasks. Replaces them when a reload names another Docker engine, and stops them when it disables the Swarm. */
 public final class SwarmSupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmSupervisor.class);
 
@@ -60,12 +60,12 @@ public final class SwarmSupervisor implements AutoCloseable {
     private final Supplier<List<InetAddress>> rivals;
     private volatile @Nullable Running running;
 
-    private record Running(URI dockerHost, EngineClient client, SwarmHealer healer, OnceKeeper once) {}
+    private record Running(URI dockerHost, SwarmHealer healer, OnceKeeper once) {}
 
     /**
      * Watches nothing until the first {@link #apply}.
      *
-     * @param listener receives each poll result
+     * @param listener hears what the loop finds and does
      * @param peers the other agents; called each time the healer starts
      * @param rivals the routers that advertise although this host is MASTER
      */
@@ -106,8 +106,8 @@ public final class SwarmSupervisor implements AutoCloseable {
                 loop::world,
                 peers.get(),
                 StateFolder.in(stateDir));
-        running = new Running(settings.swarm().dockerHost(), docker, healer, once);
-        mastership.setListener(since -> loop.tell(new Observation.Mastership(since.isPresent())));
+        running = new Running(settings.swarm().dockerHost(), healer, once);
+        mastership.setListener(master -> loop.tell(new Observation.Mastership(master)));
         healer.follow(new DockerEvents(docker));
         once.start();
     }
@@ -180,11 +180,6 @@ public final class SwarmSupervisor implements AutoCloseable {
         return request instanceof PeerRequest.Word
                 ? now.once().answer(from, request)
                 : now.healer().loop().answer(from, request);
-    }
-
-    /** {@return the client of the engine; empty if the Swarm is not watched} */
-    public Optional<EngineClient> client() {
-        return Optional.ofNullable(running).map(Running::client);
     }
 
     @Override

@@ -114,7 +114,7 @@ public record HostSurvey(
         SwarmSnapshot seen = SwarmClassifier.classify(new DockerSwarmGateway(client).observe(), now.nanos());
         ServiceGateway services = new DockerServiceGateway(client);
         return seen.state() == SwarmState.HAS_LEADER
-                ? DataFindings.of(seen, Sensors.workload(services), services.allContainers(), now)
+                ? DataFindings.of(seen, Sensors.workload(services), services.containers(), now)
                 : List.of();
     }
 

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.peers;
 
-import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.AgentReport;
@@ -17,15 +16,10 @@ import java.util.function.Supplier;
  * @param own this agent's report
  * @param managers the known managers; only these are probed, so that nobody can scan ports through this agent
  * @param probe checks whether a manager answers
- * @param healing answers requests about promises, healing and services
- * @param others answers requests about the managers of the Swarm, for the status and for test packets
+ * @param others answers the rest
  */
 public record PeerRequestRouter(
-        Supplier<AgentReport> own,
-        Supplier<Set<Endpoint>> managers,
-        ManagerProbe probe,
-        PeerRequestHandler healing,
-        PeerRequestHandler others)
+        Supplier<AgentReport> own, Supplier<Set<Endpoint>> managers, ManagerProbe probe, PeerRequestHandler others)
         implements PeerRequestHandler {
     /** The refusal reason for an address that is not a known manager. */
     static final String NOT_A_MANAGER = "not-a-manager";
@@ -38,27 +32,7 @@ public record PeerRequestRouter(
                 managers.get().contains(manager)
                         ? new PeerReply.Reached(probe.answers(manager))
                         : new PeerReply.Refused(NOT_A_MANAGER, manager + " is not a known manager");
-            case PeerRequest.Promise _,
-                    PeerRequest.Release _,
-                    PeerRequest.CheckServices _,
-                    PeerRequest.Dismiss _,
-                    PeerRequest.TasksEnd _,
-                    PeerRequest.WhatIf _,
-                    PeerRequest.Heal _ -> healing.answer(from, request);
-            case PeerRequest.Status _,
-                    PeerRequest.Probe _,
-                    PeerRequest.Standing _,
-                    PeerRequest.Word _,
-                    PeerRequest.Tokens _,
-                    PeerRequest.Inventory _ -> others.answer(from, request);
-            // PeerMessenger answers these itself.
-            case PeerRequest.Leaving _,
-                    PeerRequest.Members _,
-                    PeerRequest.Settings _,
-                    PeerRequest.Join _,
-                    PeerRequest.Vote _,
-                    PeerRequest.HandedOver _ ->
-                new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
+            default -> others.answer(from, request);
         };
     }
 }

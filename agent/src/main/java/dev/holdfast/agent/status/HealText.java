@@ -8,6 +8,8 @@ import static dev.holdfast.agent.text.Layout.utc;
 import dev.holdfast.agent.text.Layout;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import java.time.Instant;
 import java.util.List;
@@ -131,7 +133,7 @@ public final class HealText {
         if (!swarm.master()) {
             return "nothing here; this host only heals when it is MASTER";
         }
-        String reason = swarm.reason();
+        Reason reason = LabelledEnum.parse(Reason.class, swarm.reason());
         Instant until = swarm.waitingUntil();
         String when = until == null
                 ? ""
@@ -144,24 +146,24 @@ public final class HealText {
                 "the agent watches Docker; healing begins when Docker reports that there is no leader";
             case "wait" ->
                 switch (reason) {
-                    case "hold" ->
+                    case HOLD ->
                         "if there is still no leader" + when
                                 + ", the agent checks the other conditions: the managers, the witnesses, the advertise address."
                                 + " It waits longer while every service still runs";
-                    case "services-run", "expected-back", "newer-copy-away" ->
+                    case SERVICES_RUN, EXPECTED_BACK, NEWER_COPY_AWAY ->
                         "if the others are not back" + when
                                 + (swarm.policy() == HealMode.OBSERVE
                                         ? ", this host would force a new cluster, but the policy is observe"
                                         : ", this host forces a new cluster")
                                 + "; to do it now: holdfast heal now";
-                    case "boot-grace", "return-grace", "gone-grace" ->
+                    case BOOT_GRACE, RETURN_GRACE, GONE_GRACE ->
                         "if the others are not back" + when
                                 + ", the agent checks the other conditions. If you know that they stay away: holdfast heal now";
-                    case "backoff" -> "the next attempt is considered" + when;
-                    case "cooldown" ->
+                    case BACKOFF -> "the next attempt is considered" + when;
+                    case COOLDOWN ->
                         "nothing is tried before" + when.replaceFirst("^ at", "")
                                 + "; check the Swarm, or heal it yourself: holdfast heal now";
-                    default -> "the next check" + when;
+                    case null, default -> "the next check" + when;
                 };
             case "would-force" ->
                 "nothing, because the policy is observe; holdfast heal guarded turns healing on, holdfast heal now heals once";
@@ -171,50 +173,49 @@ public final class HealText {
         };
     }
 
-    private static String afterRefusal(String reason) {
+    private static String afterRefusal(@Nullable Reason reason) {
         return switch (reason) {
-            case "election-running", "manager-starting" ->
-                "the agent checks every 2 s until Docker reports a clear state";
-            case "engine-down" -> "the agent checks every 2 s; start Docker on this host";
-            case "socket-not-permitted" -> "nothing, until this process may use Docker's socket";
-            case "quorum-still-possible", "quorum-without-us" ->
+            case ELECTION_RUNNING, MANAGER_STARTING -> "the agent checks every 2 s until Docker reports a clear state";
+            case ENGINE_DOWN -> "the agent checks every 2 s; start Docker on this host";
+            case SOCKET_NOT_PERMITTED -> "nothing, until this process may use Docker's socket";
+            case QUORUM_STILL_POSSIBLE, QUORUM_WITHOUT_US ->
                 "a leader is expected without a force; if the managers that answer hang or can't recover, stop Docker on "
                         + "them (systemctl stop docker.socket docker), and they count as dead after the hold";
-            case "other-master" -> "nothing here, as long as that host is MASTER and has no leader";
-            case "agent-not-asked" ->
+            case OTHER_MASTER -> "nothing here, as long as that host is MASTER and has no leader";
+            case AGENT_NOT_ASKED ->
                 "the agent checks every 2 s: both hosts must have joined (holdfast join), and the agents' port (usually 9652) must be open."
                         + " If no agent runs there: holdfast heal now";
-            case "manager-hidden" ->
+            case MANAGER_HIDDEN ->
                 "the agent checks every 2 s: ping those hosts in both directions, and open port 2377 (TCP), also in "
                         + "this host's own firewall. If their engines are dead: holdfast heal now";
-            case "witness-elsewhere" ->
+            case WITNESS_ELSEWHERE ->
                 "nothing, until swarm.heal.witnesses names a host on the network of the Swarm (reload after the "
                         + "change). If you know that this host is not cut off: holdfast heal now";
-            case "witness-silent", "no-witness", "witness-is-self" ->
+            case WITNESS_SILENT, NO_WITNESS, WITNESS_IS_SELF ->
                 "the agent checks every 2 s, and heals when a usable witness answers. If you know that this host is "
                         + "not cut off: holdfast heal now";
-            case "advertise-address-unknown",
-                    "advertise-address-is-vip",
-                    "advertise-address-not-local",
-                    "advertise-address-unusable" ->
+            case ADVERTISE_ADDRESS_UNKNOWN,
+                    ADVERTISE_ADDRESS_IS_VIP,
+                    ADVERTISE_ADDRESS_NOT_LOCAL,
+                    ADVERTISE_ADDRESS_UNUSABLE ->
                 "nothing, until swarm.advertise-address is right (reload after the change)";
-            case "data-at-risk", "data-unknown" ->
+            case DATA_AT_RISK, DATA_UNKNOWN ->
                 "nothing, until the other managers are back or you run holdfast heal now";
-            case "swarm-locked" -> "nothing: unlock the Swarm with its key (docker swarm unlock)";
-            case "autolock" -> "nothing: a Swarm with autolock can't be forced, so other managers have to come back";
-            case "not-in-swarm" -> "nothing: this host is not in a Swarm";
-            case "not-a-manager" ->
+            case SWARM_LOCKED -> "nothing: unlock the Swarm with its key (docker swarm unlock)";
+            case AUTOLOCK -> "nothing: a Swarm with autolock can't be forced, so other managers have to come back";
+            case NOT_IN_SWARM -> "nothing: this host is not in a Swarm";
+            case NOT_A_MANAGER ->
                 "nothing: this host is a worker. So is a manager that returns after a heal, for about a minute";
-            case "node-broken" -> "nothing by itself: see Docker's log (journalctl -u docker)";
-            case "certificate-expired",
-                    "clock-wrong",
-                    "address-changed",
-                    "engine-stuck",
-                    "copy-damaged",
-                    "disk-full",
-                    "live-restore" -> "nothing, until you follow the steps below";
-            case "state-not-saved" -> "the agent checks every 2 s; free some space in the state directory";
-            default -> "the agent checks again every 2 s";
+            case NODE_BROKEN -> "nothing by itself: see Docker's log (journalctl -u docker)";
+            case CERTIFICATE_EXPIRED,
+                    CLOCK_WRONG,
+                    ADDRESS_CHANGED,
+                    ENGINE_STUCK,
+                    COPY_DAMAGED,
+                    DISK_FULL,
+                    LIVE_RESTORE -> "nothing, until you follow the steps below";
+            case STATE_NOT_SAVED -> "the agent checks every 2 s; free some space in the state directory";
+            case null, default -> "the agent checks again every 2 s";
         };
     }
 

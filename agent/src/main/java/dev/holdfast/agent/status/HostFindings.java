@@ -239,6 +239,15 @@ public final class HostFindings {
                 .toList();
     }
 
+    /** {@return whether this host's agent has it from {@link #ofWarnings}} */
+    public static boolean isOwnWarning(Finding found) {
+        return switch (found.code()) {
+            case CONFIGURATION, SCRIPT_FORCES_SWARM, SCRIPT_NOT_RUN, SCRIPT_ADDRESSES_KEEPALIVED ->
+                !found.remote() && !found.host().isEmpty();
+            default -> false;
+        };
+    }
+
     private void checkSwarm(AgentStatus.Healing healing) {
         problems.addAll(Findings.of(healing.round(), status.node()));
         if (!status.peers().on() && healing.round().world().managers().size() > 1) {

@@ -17,8 +17,8 @@ public final class LatestSwarmSnapshot {
      * The result of one poll of the local Docker engine.
      *
      * @param beforeFirstSwarm whether this host has not been in a Swarm yet
-     * @param othersLeadOrCanHeal whether another agent sees a leader, or is MASTER and can heal; blocks for some seconds
-     * @param isInDoubt whether this host would be of no use as MASTER while it has no leader; blocks too
+     * @param othersLeadOrCanHeal whether another agent sees a leader, or is MASTER and can heal
+     * @param isInDoubt whether this host would be of no use as MASTER while it has no leader
      */
     record Poll(
             SwarmSnapshot snapshot,

@@ -3,23 +3,15 @@ package dev.holdfast.agent.vrrp;
 import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.util.HashSet;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The only input from VRRP to healing: whether this host is MASTER of any instance, and since when. */
+/** Tells healing whether this host is MASTER of any instance. */
 public final class MasterStateTracker {
-    private final LongSupplier clock;
-    private final Set<RouterId> masters = new HashSet<>();
-    private @Nullable Consumer<OptionalLong> listener;
-    private long since;
 
-    /** @param clock {@link System#nanoTime()}, or a test's */
-    public MasterStateTracker(LongSupplier clock) {
-        this.clock = clock;
-    }
+    private final Set<RouterId> masters = new HashSet<>();
+    private @Nullable Consumer<Boolean> listener;
 
     /** An instance entered a state. */
     public synchronized void entered(RouterId instance, VrrpState state) {
@@ -30,7 +22,7 @@ public final class MasterStateTracker {
             masters.remove(instance);
         }
         if (wasMaster == masters.isEmpty()) {
-            since = clock.getAsLong();
+
             notifyListener();
         }
     }
@@ -43,9 +35,9 @@ public final class MasterStateTracker {
     /**
      * Sets the listener and sends it the current state.
      *
-     * @param next receives since when this host is MASTER, or empty if it is not. Must not block
+     * @param next receives whether this host is MASTER. Must not block
      */
-    public synchronized void setListener(Consumer<OptionalLong> next) {
+    public synchronized void setListener(Consumer<Boolean> next) {
         listener = next;
         notifyListener();
     }
@@ -57,7 +49,7 @@ public final class MasterStateTracker {
 
     private void notifyListener() {
         if (listener != null) {
-            listener.accept(masters.isEmpty() ? OptionalLong.empty() : OptionalLong.of(since));
+            listener.accept(isMaster());
         }
     }
 }

@@ -23,9 +23,9 @@ public record SwarmForecast(boolean keepsQuorum, int managers, int left, String 
         boolean anyRuns = managers.stream().anyMatch(manager -> manager.isReached() && !loss.has(manager.id()));
         // A manager without a network still reaches itself.
         int count = Math.max(left.size(), anyRuns ? 1 : 0);
-        int quorum = new Quorum(managers.size(), count).needed();
-        String numbers = "Reachable managers: %d of %d; needed: %d.".formatted(count, managers.size(), quorum);
-        if (count < quorum) {
+        Quorum quorum = new Quorum(managers.size(), count);
+        String numbers = "Reachable managers: %d of %d; needed: %d.".formatted(count, managers.size(), quorum.needed());
+        if (!quorum.holds()) {
             return new SwarmForecast(false, managers.size(), count, "The Swarm loses its quorum. " + numbers);
         }
         boolean elects = managers.size() > 1 && left.stream().noneMatch(Manager::leader);

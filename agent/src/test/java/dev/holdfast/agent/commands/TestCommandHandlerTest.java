@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.Reports;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -113,9 +114,29 @@ class TestCommandHandlerTest {
         Manager raft = new Manager("b", "b", null, reachability, false);
         List<SwarmNode> nodes = Stream.of("a", "b", "c")
                 .map(id -> new SwarmNode(
-                        id, id, "worker", "active", "ready", "10.0.0.1", 1, Set.of(), id.equals("b") ? raft : null))
+                        id,
+                        id,
+                        "worker",
+                        "active",
+                        "ready",
+                        "10.0.0.1",
+                        1,
+                        Set.of(),
+                        id.equals("b") ? raft : null,
+                        SwarmNode.Traits.NONE))
                 .toList();
-        var seen = new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "a", "", List.of(), nodes, null, 0);
+        var seen = new SwarmSnapshot(
+                SwarmState.HAS_LEADER,
+                "",
+                null,
+                "a",
+                "",
+                List.of(),
+                nodes,
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER);
         assertThat(TestCommandHandler.unchecked(seen, List.of(agent("b", "null"))))
                 .extracting(TestReport.Check::from)
                 .containsExactly(named.split(" "));

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.Loss;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
@@ -48,13 +49,32 @@ class PeerCodecTest {
             null,
             null,
             Serving.NONE,
-            null);
+            null,
+            null,
+            null,
+            ForceNews.NONE);
 
     static Stream<PeerRequest> requests() {
         return Stream.of(
                 new PeerRequest.Report(REPORT),
                 new PeerRequest.Report(new AgentReport(
-                        "b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null, null, Serving.NONE, null)),
+                        "b",
+                        false,
+                        null,
+                        0,
+                        "",
+                        "",
+                        "",
+                        "",
+                        StateVersion.NONE,
+                        false,
+                        null,
+                        null,
+                        Serving.NONE,
+                        null,
+                        null,
+                        null,
+                        ForceNews.NONE)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
                 new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
                 new PeerRequest.Release("book", 6, 8),

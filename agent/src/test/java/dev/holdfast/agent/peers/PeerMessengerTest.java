@@ -15,6 +15,7 @@ import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -94,7 +95,10 @@ class PeerMessengerTest {
                 null,
                 null,
                 Serving.NONE,
-                null);
+                null,
+                null,
+                null,
+                ForceNews.NONE);
     }
 
     private record Loopback(int port) implements PeerMessenger.ThisHost {
@@ -126,8 +130,7 @@ class PeerMessengerTest {
         PeerRequestHandler unknown = (_, _) ->
                 new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
         return new PeerMessenger(
-                new PeerRequestRouter(
-                        () -> report(name), () -> Set.of(MANAGER), manager -> name.equals("b"), unknown, unknown),
+                new PeerRequestRouter(() -> report(name), () -> Set.of(MANAGER), manager -> name.equals("b"), unknown),
                 () -> report(name),
                 () -> Set.of(HERE),
                 Set::of,

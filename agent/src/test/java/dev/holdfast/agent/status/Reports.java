@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
@@ -90,7 +91,18 @@ public final class Reports {
     }
 
     public static World polled(World before, SwarmState state, ConnectionFault fault, int seconds) {
-        var seen = new SwarmSnapshot(state, "", fault, fault == null ? "n1" : "", "", List.of(), List.of(), null, 0);
+        var seen = new SwarmSnapshot(
+                state,
+                "",
+                fault,
+                fault == null ? "n1" : "",
+                "",
+                List.of(),
+                List.of(),
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER);
         World world = before;
         for (int i = 0; i <= seconds; i++) {
             world = answered(world, new Question.Poll(), new Engine.Reading(seen, "", false));

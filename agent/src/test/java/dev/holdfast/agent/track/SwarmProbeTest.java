@@ -11,6 +11,7 @@ import dev.holdfast.agent.config.TrackConfig;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -45,7 +46,18 @@ class SwarmProbeTest {
                 .map(SwarmNode::manager)
                 .filter(manager -> manager != null)
                 .toList();
-        return new SwarmSnapshot(state, "said so", fault, "me", "10.0.0.1", managers, List.of(nodes), null, nanos);
+        return new SwarmSnapshot(
+                state,
+                "said so",
+                fault,
+                "me",
+                "10.0.0.1",
+                managers,
+                List.of(nodes),
+                null,
+                nanos,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER);
     }
 
     private static SwarmNode me(String state, String availability, boolean leader) {
@@ -58,7 +70,8 @@ class SwarmProbeTest {
                 "10.0.0.1",
                 7,
                 Set.of(),
-                new Manager("me", "a", null, "", leader));
+                new Manager("me", "a", null, "", leader),
+                SwarmNode.Traits.NONE);
     }
 
     private static SwarmNode other(boolean leader) {
@@ -71,7 +84,8 @@ class SwarmProbeTest {
                 "10.0.0.2",
                 7,
                 Set.of(),
-                new Manager("other", "b", null, "", leader));
+                new Manager("other", "b", null, "", leader),
+                SwarmNode.Traits.NONE);
     }
 
     private static String verdict(Optional<ProbeResult> reading) {

@@ -7,52 +7,47 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class MasterStateTrackerTest {
-    private final AtomicLong clock = new AtomicLong();
-    private final List<String> heard = new ArrayList<>();
-    private final MasterStateTracker mastership = new MasterStateTracker(clock::get);
 
-    private void hear(OptionalLong since) {
-        heard.add(since.isPresent() ? "MASTER since " + since.getAsLong() : "not MASTER");
+    private final List<String> heard = new ArrayList<>();
+    private final MasterStateTracker mastership = new MasterStateTracker();
+
+    private void hear(boolean master) {
+        heard.add(master ? "MASTER" : "not MASTER");
     }
 
     @Test
     void masterOfAnyInstanceCountsFromTheFirstToTheLast() {
         mastership.setListener(this::hear);
-        enter(10, "eth0", VrrpState.BACKUP);
-        enter(20, "eth0", VrrpState.MASTER);
-        enter(30, "eth1", VrrpState.MASTER);
-        enter(40, "eth0", VrrpState.FAULT);
-        enter(50, "eth1", VrrpState.BACKUP);
-        enter(60, "eth0", VrrpState.BACKUP);
-        enter(70, "eth0", VrrpState.MASTER);
-        enter(80, "eth0", VrrpState.INIT);
-        assertThat(heard)
-                .containsExactly("not MASTER", "MASTER since 20", "not MASTER", "MASTER since 70", "not MASTER");
+        enter("eth0", VrrpState.BACKUP);
+        enter("eth0", VrrpState.MASTER);
+        enter("eth1", VrrpState.MASTER);
+        enter("eth0", VrrpState.FAULT);
+        enter("eth1", VrrpState.BACKUP);
+        enter("eth0", VrrpState.BACKUP);
+        enter("eth0", VrrpState.MASTER);
+        enter("eth0", VrrpState.INIT);
+        assertThat(heard).containsExactly("not MASTER", "MASTER", "not MASTER", "MASTER", "not MASTER");
     }
 
     @Test
-    void aLateFollowerHearsSinceWhen() {
-        enter(20, "eth0", VrrpState.MASTER);
-        clock.set(500);
+    void aLateFollowerHearsThePresentState() {
+        enter("eth0", VrrpState.MASTER);
         mastership.setListener(this::hear);
-        assertThat(heard).containsExactly("MASTER since 20");
+        assertThat(heard).containsExactly("MASTER");
     }
 
     @Test
     void whoNoLongerFollowsHearsNothing() {
         mastership.setListener(this::hear);
         mastership.removeListener();
-        enter(20, "eth0", VrrpState.MASTER);
+        enter("eth0", VrrpState.MASTER);
         assertThat(heard).containsExactly("not MASTER");
     }
 
-    private void enter(long now, String interfaceName, VrrpState state) {
-        clock.set(now);
+    private void enter(String interfaceName, VrrpState state) {
         mastership.entered(new RouterId(interfaceName, IpFamily.IPV4, 51), state);
     }
 }

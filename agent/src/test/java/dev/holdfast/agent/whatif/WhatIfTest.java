@@ -58,7 +58,17 @@ class WhatIfTest {
     }
 
     private void service(String name, List<String> constraints, Placements.Resources reserved, String... nodes) {
-        SwarmService spec = new SwarmService(name, name, nodes.length, Map.of(), List.of(), 1, false, false, false);
+        SwarmService spec = new SwarmService(
+                name,
+                name,
+                nodes.length,
+                Map.of(),
+                List.of(),
+                1,
+                false,
+                false,
+                false,
+                SwarmService.Template.of(List.of()));
         services.add(new Placements.Service(spec, constraints, List.of(), reserved, List.of(nodes)));
     }
 
@@ -118,8 +128,17 @@ class WhatIfTest {
 
     @Test
     void aTaskThatMustNotRunTwiceIsFrozenOnEveryHost() {
-        SwarmService once =
-                new SwarmService("db", "db", 1, Map.of("holdfast.once", "true"), List.of(), 1, false, false, false);
+        SwarmService once = new SwarmService(
+                "db",
+                "db",
+                1,
+                Map.of("holdfast.once", "true"),
+                List.of(),
+                1,
+                false,
+                false,
+                false,
+                SwarmService.Template.of(List.of()));
         services.add(new Placements.Service(once, List.of(), List.of(), NOTHING, List.of("id-worker")));
 
         assertThat(Stream.of("a", "b", "c")
@@ -178,7 +197,8 @@ class WhatIfTest {
 
     @Test
     void aServiceThatIsNeverRestartedDoesNotMove() {
-        SwarmService job = new SwarmService("job", "job", 1, Map.of(), List.of(), 1, false, false, true);
+        SwarmService job = new SwarmService(
+                "job", "job", 1, Map.of(), List.of(), 1, false, false, true, SwarmService.Template.of(List.of()));
         services.add(new Placements.Service(job, List.of(), List.of(), NOTHING, List.of("id-a")));
         assertThat(lose("a").at("/services/1/outcome").asText()).isEqualTo("ends");
     }
@@ -202,7 +222,8 @@ class WhatIfTest {
 
     @Test
     void aServiceWithDataWaitsForItsHostOnlyAfterAHeal() {
-        SwarmService db = new SwarmService("db", "db", 1, Map.of(), List.of(), 1, false, true, false);
+        SwarmService db = new SwarmService(
+                "db", "db", 1, Map.of(), List.of(), 1, false, true, false, SwarmService.Template.of(List.of()));
         services.add(new Placements.Service(db, List.of(), List.of(), NOTHING, List.of("id-a")));
         assertThat(text(lose("a b"))).contains("db stops and waits for its host");
         assertThat(text(lose("a"))).contains("another node without its data");

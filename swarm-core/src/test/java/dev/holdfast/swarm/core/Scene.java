@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -13,6 +14,7 @@ import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
@@ -86,12 +88,22 @@ public final class Scene {
                 "10.0.0." + n,
                 10,
                 Set.of(),
-                raft);
+                raft,
+                SwarmNode.Traits.NONE);
     }
 
     public static SwarmNode worker(int n, boolean ready) {
         return new SwarmNode(
-                "m" + n, "host" + n, "worker", "active", ready ? "ready" : "down", "10.0.0." + n, 10, Set.of(), null);
+                "m" + n,
+                "host" + n,
+                "worker",
+                "active",
+                ready ? "ready" : "down",
+                "10.0.0." + n,
+                10,
+                Set.of(),
+                null,
+                SwarmNode.Traits.NONE);
     }
 
     public static AgentReport report(int n, SwarmState state, Action intent) {
@@ -109,7 +121,10 @@ public final class Scene {
                 null,
                 intent,
                 Serving.NONE,
-                null);
+                null,
+                null,
+                null,
+                ForceNews.NONE);
     }
 
     /** The engine has a leader, which lists these nodes. */
@@ -119,13 +134,33 @@ public final class Scene {
                 .filter(Objects::nonNull)
                 .toList();
         return engine(new SwarmSnapshot(
-                SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", managers, List.of(nodes), CLUSTER, 0));
+                SwarmState.HAS_LEADER,
+                "",
+                null,
+                "m1",
+                "10.0.0.1",
+                managers,
+                List.of(nodes),
+                CLUSTER,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER));
     }
 
     /** The engine has no leader. */
     public Scene engine(SwarmState state) {
         return engine(new SwarmSnapshot(
-                state, "", null, "m1", "10.0.0.1", world.memory().known().managers(), List.of(), null, 0));
+                state,
+                "",
+                null,
+                "m1",
+                "10.0.0.1",
+                world.memory().known().managers(),
+                List.of(),
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER));
     }
 
     public Scene engine(SwarmSnapshot snapshot) {

@@ -34,11 +34,6 @@ public interface ServiceGateway {
     @Changes
     ApiReply<String> unpin(String serviceId);
 
-    /** Like {@link #containers}, but includes frozen containers. */
-    default ApiReply<List<TaskContainer>> allContainers() {
-        return containers();
-    }
-
     /** Every task, old ones too; only a manager with a leader answers. */
     ApiReply<List<SwarmTask>> tasks();
 
@@ -47,26 +42,20 @@ public interface ServiceGateway {
         return true;
     }
 
-    /** The running containers of services on this engine; every engine answers, in any Swarm state. */
+    /** The running containers of services on this engine, frozen ones too; every engine answers, in any Swarm state. */
     ApiReply<List<TaskContainer>> containers();
 
     /** The addresses of the engines that this one gossips with, and its own; empty without an ingress network. */
-    default ApiReply<Set<String>> gossipPeers() {
-        return new ApiReply.Ok<>(Set.of());
-    }
+    ApiReply<Set<String>> gossipPeers();
 
     /** This engine's load balancers; only a manager with a leader answers. */
-    default ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress) {
-        return new ApiReply.Ok<>(List.of());
-    }
+    ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress);
 
     /** {@return a failed check for each container outside of services that has dropped off an overlay network} */
     List<CheckResult> checkStandalone();
 
     /** The containers outside of services, running or not. */
-    default ApiReply<List<StandaloneContainer>> standalone() {
-        return new ApiReply.Ok<>(List.of());
-    }
+    ApiReply<List<StandaloneContainer>> standalone();
 
     /** What a restart of this engine could break. */
     default ApiReply<List<RestartHarm>> restartHarms() {
@@ -75,9 +64,7 @@ public interface ServiceGateway {
 
     /** Starts a container that has stopped. */
     @Changes
-    default ApiReply<String> start(String containerId) {
-        return new ApiReply.NotAsked<>();
-    }
+    ApiReply<String> start(String containerId);
 
     /**
      * Runs a shell script inside a running container, with the tools of its image; {@return its output}

@@ -21,9 +21,7 @@ import org.jspecify.annotations.Nullable;
 public interface SwarmAdministration {
 
     /** Reads what a leave makes the engine forget. */
-    default ApiReply<NodeSetup> setup() {
-        return new ApiReply.Ok<>(NodeSetup.DEFAULTS);
-    }
+    ApiReply<NodeSetup> setup();
 
     /** Connects a container to its network again. It gets a new address there. */
     @Changes
@@ -90,19 +88,15 @@ public interface SwarmAdministration {
     /** The join tokens of a Swarm, one for each role. */
     record JoinTokens(Secret worker, Secret manager) {}
 
-    /** Pauses an active node and gives it the label {@value SwarmNode#HELD}, or undoes that. */
+    /** Pauses an active node and gives it the label {@code holdfast.paused}, or undoes that. */
     @Changes
     ApiReply<String> hold(String nodeId, boolean held);
     /** Passes each object of the Swarm on. {@return the ids of the nodes that were healthy afterwards} */
-    default ApiReply<Set<String>> readSpecs(Consumer<Spec> each) {
-        return new ApiReply.Ok<>(Set.of());
-    }
+    ApiReply<Set<String>> readSpecs(Consumer<Spec> each);
 
     /** Creates or updates an object. A service keeps its pin, or is pinned to {@code home}. */
     @Changes
-    default ApiReply<String> put(Spec spec, @Nullable String home) {
-        return new ApiReply.NotAsked<>();
-    }
+    ApiReply<String> put(Spec spec, @Nullable String home);
 
     @Changes
     default ApiReply<String> remove(DroppedChange.Kind kind, String name) {

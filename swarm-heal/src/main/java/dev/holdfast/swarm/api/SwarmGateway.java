@@ -25,9 +25,7 @@ public interface SwarmGateway {
      * only if this is the only manager.
      */
     @Changes
-    default ApiReply<String> reviveNetwork(ForceRequest request) {
-        return new ApiReply.NotAsked<>();
-    }
+    ApiReply<String> reviveNetwork(ForceRequest request);
 
     /** {@return where the engine keeps its data; empty until the engine has reported it} */
     default String dataFolder() {
@@ -40,9 +38,7 @@ public interface SwarmGateway {
     }
 
     /** {@return raft's index of the last change that is on the engine's disk; 0 if unknown} Reads the disk. */
-    default long lastIndex() {
-        return 0;
-    }
+    long lastIndex();
 
     /** {@return whether the node's key is encrypted, as in a Swarm with autolock; false if unknown} Reads the disk. */
     default boolean isKeyEncrypted() {

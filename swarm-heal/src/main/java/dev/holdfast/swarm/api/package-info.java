@@ -1,4 +1,4 @@
-/** The calls to the Docker engine as interfaces, and what its answers mean. The package {@code docker} implements them. */
+/** The ports to Docker, this host and the other agents. */
 @NullMarked
 package dev.holdfast.swarm.api;
 

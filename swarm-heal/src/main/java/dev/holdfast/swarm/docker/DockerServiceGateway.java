@@ -72,7 +72,7 @@ public final class DockerServiceGateway implements ServiceGateway {
         this(client, _ -> false);
     }
 
-    /** @param frozen whether a container, by its id, is frozen; it then does not count as running */
+    /** @param frozen whether a container, by its id, is frozen */
     public DockerServiceGateway(EngineClient client, Predicate<String> frozen) {
         this.frozen = frozen;
         this.settingsFile = client.dockerHost().toString().matches("unix://(/var)?/run/docker\\.sock")
@@ -286,19 +286,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<List<TaskContainer>> allContainers() {
+    public ApiReply<List<TaskContainer>> containers() {
         return api.containers()
                 .map(all -> all.stream()
                         .map(task -> task.withFrozen(frozen.test(task.container())))
                         .toList());
-    }
-
-    @Override
-    public ApiReply<List<TaskContainer>> containers() {
-        return api.containers()
-                .then(all -> new ApiReply.Ok<>(all.stream()
-                        .filter(container -> !frozen.test(container.container()))
-                        .toList()));
     }
 
     static SwarmService service(EngineService service) {

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.docker;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.time.Duration;
 import java.util.Collection;
@@ -53,7 +54,7 @@ public final class StaleLeaderDetector {
         List<Manager> managers =
                 nodes.stream().map(SwarmNode::manager).filter(Objects::nonNull).toList();
         long now = nanos.getAsLong();
-        int needed = managers.size() / 2;
+        int needed = new Quorum(managers.size(), 1).missing();
         if (needed == 0
                 || managers.stream().noneMatch(one -> one.leader() && one.id().equals(nodeId))) {
             heardNanos = now;

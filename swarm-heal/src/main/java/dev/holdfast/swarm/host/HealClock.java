@@ -27,11 +27,6 @@ public interface HealClock {
         Thread.sleep(Duration.ofNanos(nanos));
     }
 
-    /** {@return the wall-clock time that corresponds to a value of {@link #nanos()}} */
-    default Instant wall(long nanos) {
-        return now().plusNanos(nanos - nanos());
-    }
-
     /** Waits a second; {@return false if the thread was interrupted} */
     default boolean pause() {
         try {

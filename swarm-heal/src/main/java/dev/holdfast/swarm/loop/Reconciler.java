@@ -176,7 +176,6 @@ public final class Reconciler {
     /** Answers another agent, within about two seconds. What it wants done becomes an observation for the rules. */
     public PeerReply answer(String from, PeerRequest request) {
         return switch (request) {
-            // The force.
             case PeerRequest.Promise promise -> voting.promise(from, promise);
             case PeerRequest.Release release -> voting.release(from, release);
             case PeerRequest.WhatIf question -> {
@@ -185,13 +184,11 @@ public final class Reconciler {
             }
             case PeerRequest.Heal _ -> orders.askedToHeal(from);
 
-            // The services.
             case PeerRequest.CheckServices _, PeerRequest.TasksEnd _ -> {
                 tell(new Observation.Requested(from, request));
                 yield new PeerReply.Done("");
             }
 
-            // The managers.
             case PeerRequest.Dismiss _ -> dropped.dismiss(from);
 
             case PeerRequest.Standing(String nodeId) ->

@@ -45,7 +45,7 @@ public interface WitnessProbe {
 
         private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-        /** By the configured name. All probes share it: the one for the status also runs while there is a leader. */
+        /** By the configured name.  */
         private static final Map<String, List<InetAddress>> LAST_RESOLVED = new ConcurrentHashMap<>();
 
         @Override

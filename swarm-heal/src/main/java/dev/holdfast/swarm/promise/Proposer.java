@@ -110,7 +110,7 @@ public final class Proposer {
     }
 
     /**
-     * Releases unused promises, and notifies agents that have not confirmed that yet. Call it in every round, MASTER or
+     * Releases unused promises, and notifies agents that have not confirmed that yet. Call it when one is owed, MASTER or
      * not, so that an outage or a restart leaves no promise behind. Promises used for a force stay.
      */
     public void release() {

@@ -70,7 +70,7 @@ record ClientSensor(ServiceGateway engine, ManagerProbe probe, Threads threads) 
 
     /** Asks one container on each network. */
     private List<CheckResult> askContainers(List<SwarmService> services, List<SwarmTask> running) {
-        if (!(engine.allContainers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> here))) {
+        if (!(engine.containers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> here))) {
             return List.of(CheckResult.notChecked(
                     Kind.NAME, "names and tasks, because the engine does not list its containers"));
         }

@@ -62,7 +62,7 @@ public final class Sensors {
             case Question.Ask(String agent, PeerRequest request) ->
                 ports.peers().ask(agent, request, PEER_TIMEOUT);
             case Question.Addresses _ -> ports.addresses().current();
-            case Question.Containers _ -> ports.services().allContainers();
+            case Question.Containers _ -> ports.services().containers();
             case Question.Services _ -> workload(ports.services());
 
             // Before a force.

@@ -25,7 +25,8 @@ class StaleLeaderDetectorTest {
         return heartbeats.isStuck(
                 "m1",
                 Swarms.managers(managers, leader).stream()
-                        .map(m -> new SwarmNode(m.id(), "", "manager", "active", "ready", "", 1, Set.of(), m))
+                        .map(m -> new SwarmNode(
+                                m.id(), "", "manager", "active", "ready", "", 1, Set.of(), m, SwarmNode.Traits.NONE))
                         .toList());
     }
 

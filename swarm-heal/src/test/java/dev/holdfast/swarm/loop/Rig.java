@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.EngineReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
@@ -82,9 +83,13 @@ public final class Rig implements HealListener, Threads {
             forced.add((ForceRequest) arguments[0]);
             return onForce.apply(forced.getLast());
         });
-        for (String list : List.of("services", "tasks", "containers", "allContainers")) {
+        for (String list : List.of("services", "tasks", "containers", "loadBalancers", "standalone")) {
             methods.put(list, _ -> new ApiReply.Ok<>(List.of()));
         }
+        methods.put("gossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
+        methods.put("readSpecs", _ -> new ApiReply.Ok<>(Set.of()));
+        methods.put("setup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
+        methods.put("lastIndex", _ -> 0L);
         restart().run(1);
     }
 

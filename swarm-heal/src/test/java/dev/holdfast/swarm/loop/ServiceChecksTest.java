@@ -34,11 +34,23 @@ class ServiceChecksTest {
     @BeforeEach
     void aServiceRunsHere() {
         rig.answering.add(new Endpoint("10.0.0.2", Endpoint.GOSSIP_PORT));
-        list("services", new SwarmService("web", "web", 1, Map.of(), List.of(), 1, false, false, false));
+        list(
+                "services",
+                new SwarmService(
+                        "web",
+                        "web",
+                        1,
+                        Map.of(),
+                        List.of(),
+                        1,
+                        false,
+                        false,
+                        false,
+                        SwarmService.Template.of(List.of())));
         list(
                 "tasks",
                 new SwarmTask("t1", "web", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of("n", "10.0.1.3")));
-        list("allContainers", new TaskContainer("c1", "t1", "web", "web", "m1", false, false, false));
+        list("containers", new TaskContainer("c1", "t1", "web", "web", "m1", false, false, false));
         rig.methods.put("checkStandalone", _ -> {
             rounds++;
             return List.of();

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
@@ -544,7 +545,10 @@ class OnceKeeperTest {
                             null,
                             null,
                             Serving.NONE,
-                            null),
+                            null,
+                            null,
+                            null,
+                            ForceNews.NONE),
                     at);
             return left.contains(name) ? host.leaves(at) : host;
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -43,7 +44,8 @@ class InContainerCheckTest {
     private List<CheckResult> checks = List.of();
 
     private static SwarmService service(String name) {
-        return new SwarmService(name, name, 1, Map.of(), List.of(), 1, false, false, false);
+        return new SwarmService(
+                name, name, 1, Map.of(), List.of(), 1, false, false, false, SwarmService.Template.of(List.of()));
     }
 
     private static SwarmTask task(String service, String slot, String address) {
@@ -68,8 +70,19 @@ class InContainerCheckTest {
                 return new ApiReply.Ok<>(String.join("\n", lines).replace("\n", "\r\n") + "\r\n");
             }
         };
-        var node = new SwarmNode("n1", "n1", "worker", "active", "ready", "", 1, Set.of(), null);
-        var seen = new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "n1", "", List.of(), List.of(node), null, 0);
+        var node = new SwarmNode("n1", "n1", "worker", "active", "ready", "", 1, Set.of(), null, SwarmNode.Traits.NONE);
+        var seen = new SwarmSnapshot(
+                SwarmState.HAS_LEADER,
+                "",
+                null,
+                "n1",
+                "",
+                List.of(),
+                List.of(node),
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER);
         checks = new ClientSensor(gateway, _ -> true, Threads.of(ForkJoinPool.commonPool()))
                 .check(seen, new Workload(services, tasks, true), true);
         return checks.stream().filter(check -> !check.good()).toList();

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.sense;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -30,8 +31,17 @@ class PortCheckTest {
 
     private static List<CheckResult> check(ManagerProbe probe, String protocol, int... numbers) {
         List<SwarmNode> nodes = IntStream.rangeClosed(1, 3)
-                .mapToObj(n ->
-                        new SwarmNode("m" + n, "m" + n, "worker", "active", "ready", "127.0.0." + n, 1, Set.of(), null))
+                .mapToObj(n -> new SwarmNode(
+                        "m" + n,
+                        "m" + n,
+                        "worker",
+                        "active",
+                        "ready",
+                        "127.0.0." + n,
+                        1,
+                        Set.of(),
+                        null,
+                        SwarmNode.Traits.NONE))
                 .toList();
         var ports = IntStream.of(numbers)
                 .mapToObj(port -> new SwarmService.PublishedPort(protocol, port, true))
@@ -39,9 +49,30 @@ class PortCheckTest {
         var task = new SwarmTask("t", "web", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of());
         return new ClientSensor(new FakeServices(), probe, Threads.of(ForkJoinPool.commonPool()))
                 .check(
-                        new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "m1", "", List.of(), nodes, null, 0),
+                        new SwarmSnapshot(
+                                SwarmState.HAS_LEADER,
+                                "",
+                                null,
+                                "m1",
+                                "",
+                                List.of(),
+                                nodes,
+                                null,
+                                0,
+                                EngineFault.NONE,
+                                SwarmSnapshot.LocalState.OTHER),
                         new Workload(
-                                List.of(new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false, false)),
+                                List.of(new SwarmService(
+                                        "web",
+                                        "web",
+                                        2,
+                                        Map.of(),
+                                        ports,
+                                        1,
+                                        false,
+                                        false,
+                                        false,
+                                        SwarmService.Template.of(List.of()))),
                                 List.of(task, task),
                                 true),
                         false);

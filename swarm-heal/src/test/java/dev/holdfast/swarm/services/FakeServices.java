@@ -3,10 +3,13 @@ package dev.holdfast.swarm.services;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import java.util.List;
+import java.util.Set;
 
 /** An engine without services; tests override what they need. */
 public class FakeServices implements ServiceGateway {
@@ -49,5 +52,25 @@ public class FakeServices implements ServiceGateway {
     @Override
     public List<CheckResult> checkStandalone() {
         return List.of();
+    }
+
+    @Override
+    public ApiReply<Set<String>> gossipPeers() {
+        return new ApiReply.Ok<>(Set.of());
+    }
+
+    @Override
+    public ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress) {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<List<StandaloneContainer>> standalone() {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<String> start(String containerId) {
+        return new ApiReply.NotAsked<>();
     }
 }

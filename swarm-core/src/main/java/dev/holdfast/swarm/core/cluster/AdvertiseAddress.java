@@ -12,11 +12,6 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface AdvertiseAddress {
 
-    /** A placeholder for plans that need no address. */
-    static AdvertiseAddress notNeeded() {
-        return new Unusable(Reason.ADVERTISE_ADDRESS_UNKNOWN, "not looked for");
-    }
-
     /** A local address that stays on this host. */
     record Usable(InetAddress address) implements AdvertiseAddress {}
 

@@ -46,12 +46,6 @@ public sealed interface ApiReply<T> {
         return then(value -> new Ok<>(convert.apply(value)));
     }
 
-    /** {@return whether the request was not sent, or nobody was there to take it} */
-    default boolean wasNotSent() {
-        return this instanceof NotAsked<T>
-                || (this instanceof Failed<T> failed && failed.fault() == ConnectionFault.NOT_RUNNING);
-    }
-
     /** {@return the answer as text} */
     default String text() {
         return switch (this) {

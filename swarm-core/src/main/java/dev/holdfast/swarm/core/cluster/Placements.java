@@ -121,7 +121,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
 
     /** {@return by node id, a service whose task Swarm would stop if that node became a manager} A global service is meant to follow the role. */
     public Map<String, String> stoppedByPromotion() {
-        Node manager = new Node("", "", "", true, Map.of("node.role", "manager"), new Resources(0, 0));
+        Node manager = new Node("", "", "", true, Map.of("node.role", "manager"), Resources.NONE);
         Map<String, String> stopped = new TreeMap<>();
         for (Service service : services) {
             boolean needsWorker = service.constraints().stream()

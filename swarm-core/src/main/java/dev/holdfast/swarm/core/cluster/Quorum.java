@@ -31,6 +31,11 @@ public record Quorum(int members, int votes) {
         return votes - needed();
     }
 
+    /** {@return how many more votes it takes} */
+    public int missing() {
+        return Math.max(0, -spare());
+    }
+
     public boolean holds() {
         return spare() >= 0;
     }

@@ -48,7 +48,7 @@ public final class SwarmClassifier {
         String state = isErrorStateStale() ? "active" : info.localNodeState().toLowerCase(Locale.ROOT);
         String reported = info.error().isEmpty() ? "" : ": " + info.error();
         return switch (state) {
-            case "inactive", "" -> of(SwarmState.INACTIVE, SwarmSnapshot.IN_NO_SWARM + reported);
+            case "inactive", "" -> of(SwarmState.INACTIVE, "the engine is in no swarm" + reported);
             case "locked" -> of(SwarmState.LOCKED, "the swarm is locked; it needs its unlock key" + reported);
             case "active", "pending", "error" -> {
                 if (info.nodeId().isEmpty() && !state.equals("pending")) {

@@ -37,30 +37,8 @@ public record SwarmNode(
      *
      * @param attributes its platform and labels, by their names in constraints
      */
-    public record Traits(Map<String, String> attributes, Placements.Resources resources) {}
-
-    /** A node without traits. */
-    public SwarmNode(
-            String id,
-            String hostname,
-            String role,
-            String availability,
-            String state,
-            String address,
-            long version,
-            Set<String> labels,
-            @Nullable Manager manager) {
-        this(
-                id,
-                hostname,
-                role,
-                availability,
-                state,
-                address,
-                version,
-                labels,
-                manager,
-                new Traits(Map.of(), Placements.Resources.NONE));
+    public record Traits(Map<String, String> attributes, Placements.Resources resources) {
+        public static final Traits NONE = new Traits(Map.of(), Placements.Resources.NONE);
     }
 
     /** {@return a copy with another raft membership} */

@@ -52,20 +52,6 @@ public record SwarmService(
         ports = List.copyOf(ports);
     }
 
-    /** A service that may run anywhere. */
-    public SwarmService(
-            String id,
-            String name,
-            int replicas,
-            Map<String, String> labels,
-            List<PublishedPort> ports,
-            long version,
-            boolean changing,
-            boolean localData,
-            boolean oneShot) {
-        this(id, name, replicas, labels, ports, version, changing, localData, oneShot, Template.of(List.of()));
-    }
-
     /**
      * Where and when Swarm starts a new task.
      *

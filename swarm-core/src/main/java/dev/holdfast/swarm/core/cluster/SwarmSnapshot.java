@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param managers with a leader: its list of managers. Without: the engine's {@code RemoteManagers}
  * @param nodes with a leader: all nodes as it knows them. Without: empty
  * @param cluster null unless the control plane answered
- * @param observedNanos when the observation was complete, on the healer's monotonic clock
+ * @param observedNanos tells one poll from the next, because {@code track.swarm} counts them
  */
 public record SwarmSnapshot(
         SwarmState state,
@@ -42,31 +42,6 @@ public record SwarmSnapshot(
         OTHER
     }
 
-    /** A snapshot of an engine that reports no fault. */
-    public SwarmSnapshot(
-            SwarmState state,
-            String detail,
-            @Nullable ConnectionFault fault,
-            String nodeId,
-            String nodeAddress,
-            List<Manager> managers,
-            List<SwarmNode> nodes,
-            @Nullable ClusterFacts cluster,
-            long observedNanos) {
-        this(
-                state,
-                detail,
-                fault,
-                nodeId,
-                nodeAddress,
-                managers,
-                nodes,
-                cluster,
-                observedNanos,
-                EngineFault.NONE,
-                LocalState.OTHER);
-    }
-
     /** {@return whether the engine has stopped its node, with all its tasks, and can't start a new one} */
     public boolean isStuck() {
         return state == SwarmState.BROKEN
@@ -75,9 +50,6 @@ public record SwarmSnapshot(
 
     /** The healer does not act on older data. More than the longest poll interval plus the slowest round of probes. */
     public static final Duration MAX_AGE = Duration.ofSeconds(15);
-
-    /** The detail of an engine that is in no Swarm and reports no error. */
-    public static final String IN_NO_SWARM = "the engine is in no swarm";
 
     public SwarmSnapshot {
         managers = List.copyOf(managers);
@@ -92,16 +64,6 @@ public record SwarmSnapshot(
     /** {@return a node as the leader knows it; empty without a leader, and if the leader has no such node} */
     public Optional<SwarmNode> node(String id) {
         return nodes.stream().filter(node -> node.id().equals(id)).findFirst();
-    }
-
-    /** {@return whether it is older than {@link #MAX_AGE}} */
-    public boolean isStale(long nowNanos) {
-        return nowNanos - observedNanos > MAX_AGE.toNanos();
-    }
-
-    /** {@return the managers that the leader reaches} */
-    public List<Manager> reachedManagers() {
-        return managers.stream().filter(Manager::isReached).toList();
     }
 
     /** {@return the ids of the ready nodes} */

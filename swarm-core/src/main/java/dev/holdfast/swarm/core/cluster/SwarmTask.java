@@ -48,11 +48,6 @@ public record SwarmTask(
         return task -> groups.getOrDefault(slot.apply(task), List.of());
     }
 
-    /** {@return a copy in another state} */
-    public SwarmTask with(String newState, String newMessage) {
-        return new SwarmTask(id, serviceId, nodeId, slot, desired, newState, newMessage, at, addresses);
-    }
-
     /** {@return a copy with another time} */
     public SwarmTask withTime(Instant time) {
         return new SwarmTask(id, serviceId, nodeId, slot, desired, state, message, time, addresses);

@@ -111,7 +111,7 @@ public final class DataFindings {
                         alike.stream().limit(MAX_IN_FULL),
                         Stream.of(new Finding(
                                 alike.getFirst().code(),
-                                "swarm",
+                                Finding.SWARM,
                                 "What is said of " + alike.getFirst().subject() + " also holds for "
                                         + Excerpt.join(", ", more) + ".",
                                 List.of())));

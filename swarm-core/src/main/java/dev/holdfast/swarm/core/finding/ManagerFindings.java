@@ -16,7 +16,6 @@ import java.util.stream.Stream;
 
 /** What a force on the other side of a split network may drop, and what it has dropped. */
 public final class ManagerFindings {
-    private static final String SWARM = "swarm";
 
     private ManagerFindings() {}
 
@@ -35,7 +34,7 @@ public final class ManagerFindings {
         return Optional.of(
                 new Finding(
                         Code.CHANGES_MAY_BE_DROPPED,
-                        SWARM,
+                        Finding.SWARM,
                         "The managers have a quorum, but have lost " + Manager.names(rivals)
                                 + " together with their witness, so the network may be split. If it forces on the other side, changes made here may be dropped.",
                         List.of(
@@ -75,7 +74,7 @@ public final class ManagerFindings {
         if (overruled.count() == null || dropped.isEmpty()) {
             return new Finding(
                     Code.QUORUM_OVERRULED,
-                    SWARM,
+                    Finding.SWARM,
                     what
                             + (overruled.count() == null
                                     ? "What Docker has dropped is not known yet."
@@ -95,7 +94,7 @@ public final class ManagerFindings {
         int more = overruled.count() - dropped.size();
         return new Finding(
                 Code.CHANGES_DROPPED,
-                SWARM,
+                Finding.SWARM,
                 what + "Docker has dropped: "
                         + String.join(
                                 ", ", dropped.stream().map(DroppedChange::text).toList())

@@ -61,11 +61,11 @@ public final class ServiceFindings {
 
     private static Key key(CheckResult fault, SwarmSnapshot seen) {
         if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
-            return new Key(Code.SERVICES_UNKNOWN, "swarm");
+            return new Key(Code.SERVICES_UNKNOWN, Finding.SWARM);
         }
         String host = seen.node(fault.nodeId()).map(SwarmNode::hostname).orElse("");
         return switch (fault.kind()) {
-            case LIST -> new Key(Code.SERVICES_NOT_WHOLE, "swarm");
+            case LIST -> new Key(Code.SERVICES_NOT_WHOLE, Finding.SWARM);
             case NODE -> new Key(Code.NODE_DOWN, host);
             case TASKS, PORT_WITHOUT_TASK -> new Key(Code.SERVICES_NOT_WHOLE, fault.service());
             case NETWORK, OWN_GOSSIP, LOAD_BALANCER, GOSSIP, OVERLAY -> new Key(Code.NETWORK_BROKEN, host);

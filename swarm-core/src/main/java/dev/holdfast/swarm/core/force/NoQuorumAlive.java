@@ -59,11 +59,10 @@ final class NoQuorumAlive implements Condition {
             return new Plan.Refuse(Reason.MANAGER_NOT_PROBED, Manager.names(unasked));
         }
         for (List<Manager> view : world.membership().views()) {
-            int quorum = quorum(view);
-            int alive = alive(view, world).size();
-            if (alive + 1 >= quorum) {
+            Quorum rest = new Quorum(view.size(), alive(view, world).size());
+            if (rest.plus(true).holds()) {
                 return new Plan.Refuse(
-                        alive >= quorum ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE,
+                        rest.plus(false).holds() ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE,
                         describeCounts(view, world));
             }
         }
@@ -82,14 +81,9 @@ final class NoQuorumAlive implements Condition {
         List<Manager> alive = alive(view, world);
         String names =
                 alive.stream().map(manager -> Evidence.name(manager, world)).collect(Collectors.joining(", "));
+        Quorum all = new Quorum(view.size(), alive.size()).plus(true);
         return "%d of %d other managers answer%s, quorum is %d of %d"
-                .formatted(
-                        alive.size(), view.size(), alive.isEmpty() ? "" : ": " + names, quorum(view), view.size() + 1);
-    }
-
-    /** {@return the quorum for these managers plus this node} */
-    static int quorum(List<Manager> others) {
-        return new Quorum(others.size() + 1, 0).needed();
+                .formatted(alive.size(), view.size(), alive.isEmpty() ? "" : ": " + names, all.needed(), all.members());
     }
 
     /** A manager that was not probed counts as alive. Entries with the same address count once. */

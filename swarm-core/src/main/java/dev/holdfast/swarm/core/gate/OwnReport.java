@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.force.Obstacles;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
@@ -25,7 +26,23 @@ public final class OwnReport {
     /** {@return the report of an agent that watches no Swarm} */
     public static AgentReport withoutSwarm(String agent, boolean master) {
         return new AgentReport(
-                agent, master, null, 0, "", "", "", "", StateVersion.NONE, false, null, null, Serving.NONE, null);
+                agent,
+                master,
+                null,
+                0,
+                "",
+                "",
+                "",
+                "",
+                StateVersion.NONE,
+                false,
+                null,
+                null,
+                Serving.NONE,
+                null,
+                null,
+                null,
+                ForceNews.NONE);
     }
 
     public static AgentReport of(String agent, World world) {

@@ -44,42 +44,6 @@ public record AgentReport(
         @Nullable ForeignForce foreignForce,
         ForceNews forces) {
 
-    /** The report of an agent that could heal, and knows of no force by somebody else. */
-    public AgentReport(
-            String agent,
-            boolean master,
-            @Nullable SwarmState state,
-            long stateMillis,
-            String nodeId,
-            String nodeAddress,
-            String clusterId,
-            String leaderId,
-            StateVersion lineage,
-            boolean observes,
-            @Nullable Set<String> runningServices,
-            @Nullable Action intent,
-            Serving serving,
-            @Nullable Set<String> unnamedVolumes) {
-        this(
-                agent,
-                master,
-                state,
-                stateMillis,
-                nodeId,
-                nodeAddress,
-                clusterId,
-                leaderId,
-                lineage,
-                observes,
-                runningServices,
-                intent,
-                serving,
-                unnamedVolumes,
-                null,
-                null,
-                ForceNews.NONE);
-    }
-
     /** A host with more services does not list them. */
     public static final int MAX_SERVICES = 200;
 

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.peer;
 
+import dev.holdfast.swarm.core.cluster.Quorum;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
@@ -205,7 +206,10 @@ public record MemberList(List<Member> entries, Signing signing, List<AllowedAddr
         long missing = entries.stream()
                 .filter(entry -> (entry.present() || !entry.confirmed()) && !holders.contains(entry.name()))
                 .count();
-        return votes > missing || (missing == 0 && members().size() > 1) ? confirm() : this;
+        return new Quorum((int) (votes + missing), (int) votes).holds()
+                        || (missing == 0 && members().size() > 1)
+                ? confirm()
+                : this;
     }
 
     /** {@return the list with all changes confirmed, without a count} */

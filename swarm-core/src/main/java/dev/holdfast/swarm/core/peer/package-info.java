@@ -1,5 +1,5 @@
 /**
- * The messages between agents about the Swarm, and the interface that sends them. Transport and authentication are
+ * The messages between agents about the Swarm. Transport and authentication are
  * elsewhere.
  */
 @NullMarked

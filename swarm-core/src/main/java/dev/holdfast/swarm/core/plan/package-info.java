@@ -1,4 +1,4 @@
-/** What to do and why: the plans, actions and reasons that status, log, journal and metrics share. */
+/** What to do and why: the plans and actions that status, log, journal and metrics share. */
 @NullMarked
 package dev.holdfast.swarm.core.plan;
 

@@ -39,9 +39,8 @@ public record Ballot(PeerRequest.Promise request, RaftMembership members) {
     /** One such refusal overrides a majority. This is a precaution that the proof does not need. */
     private static final Set<Reason> VETO = EnumSet.of(Reason.PEER_SEES_LEADER, Reason.STALE_COPY);
 
-    /** {@return how many promises are needed, including this agent's own} */
-    public int needed() {
-        return new Quorum(request.agents(), 0).needed();
+    private Quorum agents(int promises) {
+        return new Quorum(request.agents(), promises);
     }
 
     /**
@@ -71,15 +70,16 @@ public record Ballot(PeerRequest.Promise request, RaftMembership members) {
             }
         });
         Reason first = ORDER.stream().filter(reasons::contains).findFirst().orElse(Reason.NO_MAJORITY);
-        if (promised.size() + 1 >= needed() && !VETO.contains(first)) {
+        Quorum votes = agents(promised.size() + 1);
+        if (votes.holds() && !VETO.contains(first)) {
             String bystanders = bystanders(promised);
             return bystanders.isEmpty() ? null : new Plan.Refuse(Reason.BYSTANDERS, bystanders);
         }
         String detail = "%d of %d agents promised, %d needed%s"
                 .formatted(
-                        promised.size() + 1,
-                        request.agents(),
-                        needed(),
+                        votes.votes(),
+                        votes.members(),
+                        votes.needed(),
                         why.isEmpty() ? "" : "; " + String.join("; ", why));
         return new Plan.Refuse(first, detail);
     }
@@ -104,8 +104,8 @@ public record Ballot(PeerRequest.Promise request, RaftMembership members) {
             long workers = promised.stream()
                     .filter(promise -> promise.worker() && !known.contains(promise.nodeId()))
                     .count();
-            long clusterPromises = 1 + heard.size() + workers;
-            if (new Quorum(managers, silent).holds() && clusterPromises < needed()) {
+            int clusterPromises = 1 + heard.size() + (int) workers;
+            if (new Quorum(managers, silent).holds() && !agents(clusterPromises).holds()) {
                 return "%d of %d agents promised, %d of them in this cluster, and %d of its %d managers did not"
                         .formatted(promised.size() + 1, request.agents(), clusterPromises, silent, managers);
             }

@@ -109,7 +109,7 @@ public enum Reason implements LabelledEnum {
     POLICY_OBSERVE("the policy is observe, which never acts"),
     /** {@link HealMode#QUORUM}, when an order overrides it. */
     POLICY_QUORUM("the policy is quorum, which needs the promises of most agents"),
-    /** MASTER was lost between the decision and the call. */
+    /** A new policy or configuration has ended an order. */
     MASTERSHIP_LOST("this host is no longer MASTER, or its configuration or policy has just changed"),
 
     // The services: why something is done for them, or is not.

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the engine forgets or does not always tell. It is saved when it changes, so it holds nothing that changes on a quiet day, no secret
- * and no {@link Moment}. Rules must be safe without it.
+ * and no {@code Moment}. Rules must be safe without it.
  *
  * @param dataFolder where the engine keeps its data
  */

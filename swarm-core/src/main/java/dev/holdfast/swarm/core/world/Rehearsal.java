@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -119,7 +120,9 @@ public record Rehearsal(World real, Loss loss, World world) {
                                 seen.managers(),
                                 List.of(),
                                 null,
-                                seen.observedNanos()),
+                                seen.observedNanos(),
+                                EngineFault.NONE,
+                                SwarmSnapshot.LocalState.OTHER),
                         now.dataFolder(),
                         now.liveRestore());
     }

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmService.PublishedPort;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -56,7 +57,17 @@ class AddressPolicyTest {
             this.name = name;
             part = number == 1 ? Part.HOLDS : Part.STANDS_BY;
             scene.engine(new SwarmSnapshot(
-                    SwarmState.WORKER, "", null, "m" + number, "10.0.0." + number, List.of(), List.of(), null, 0));
+                    SwarmState.WORKER,
+                    "",
+                    null,
+                    "m" + number,
+                    "10.0.0." + number,
+                    List.of(),
+                    List.of(),
+                    null,
+                    0,
+                    EngineFault.NONE,
+                    SwarmSnapshot.LocalState.OTHER));
             runs();
             scene.sensor(question -> switch (question) {
                 case Question.OpenPorts ports ->
@@ -112,7 +123,8 @@ class AddressPolicyTest {
     private void service(int replicas, boolean ingress, Map<String, String> labels, SwarmTask... tasks) {
         List<PublishedPort> ports =
                 List.of(new PublishedPort("tcp", 80, ingress), new PublishedPort("tcp", 443, ingress));
-        SwarmService web = new SwarmService("s", "web", replicas, labels, ports, 1, false, false, false);
+        SwarmService web = new SwarmService(
+                "s", "web", replicas, labels, ports, 1, false, false, false, SwarmService.Template.of(List.of()));
         a.scene.fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(web), List.of(tasks), true)));
     }
 

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Call;
@@ -75,7 +76,19 @@ final class Shop {
 
     /** Replaces the entry of a host by one that raft does not have. */
     Shop node(int n, String nodeId, String name, String role, String availability, String state) {
-        nodes.set(n - 1, new SwarmNode(nodeId, name, role, availability, state, "10.0.0." + n, 11, Set.of(), null));
+        nodes.set(
+                n - 1,
+                new SwarmNode(
+                        nodeId,
+                        name,
+                        role,
+                        availability,
+                        state,
+                        "10.0.0." + n,
+                        11,
+                        Set.of(),
+                        null,
+                        SwarmNode.Traits.NONE));
         return this;
     }
 
@@ -103,7 +116,8 @@ final class Shop {
                 oneShot,
                 new SwarmService.Template(
                         List.copyOf(constraints), List.of(), Placements.Resources.NONE, restartDelayMillis, false));
-        var web = new SwarmService("web", "web", 2, Map.of(), List.of(), 1, false, false, false);
+        var web = new SwarmService(
+                "web", "web", 2, Map.of(), List.of(), 1, false, false, false, SwarmService.Template.of(List.of()));
         List<SwarmTask> all = new ArrayList<>(tasks);
         List.of(1, 2)
                 .forEach(n -> all.add(
@@ -157,7 +171,10 @@ final class Shop {
                 running,
                 null,
                 Serving.NONE,
-                unnamed));
+                unnamed,
+                null,
+                null,
+                ForceNews.NONE));
         return this;
     }
 

@@ -90,7 +90,8 @@ class FindingsTest {
     @ParameterizedTest
     @CsvSource({"unknown, SERVICES_UNKNOWN", "down, NODE_DOWN"})
     void whatANewLeaderDoesNotKnowYetIsNoError(String state, Code code) {
-        SwarmNode other = new SwarmNode("w", "w", "worker", "active", state, "10.0.0.9", 1, Set.of(), null);
+        SwarmNode other = new SwarmNode(
+                "w", "w", "worker", "active", state, "10.0.0.9", 1, Set.of(), null, SwarmNode.Traits.NONE);
         Scene scene = new Scene()
                 .leader(Scene.manager(1, true), other)
                 .fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));

@@ -559,8 +559,30 @@ class ConditionsTest {
 
     private static Reason objection(List<Manager> byLeader, List<Manager> byEngine, int alive) {
         Scene scene = new Scene()
-                .engine(new SwarmSnapshot(HAS_LEADER, "", null, "m1", "", byLeader, List.of(), null, 0))
-                .engine(new SwarmSnapshot(NO_LEADER, "", null, "m1", "", byEngine, List.of(), null, 0));
+                .engine(new SwarmSnapshot(
+                        HAS_LEADER,
+                        "",
+                        null,
+                        "m1",
+                        "",
+                        byLeader,
+                        List.of(),
+                        null,
+                        0,
+                        EngineFault.NONE,
+                        SwarmSnapshot.LocalState.OTHER))
+                .engine(new SwarmSnapshot(
+                        NO_LEADER,
+                        "",
+                        null,
+                        "m1",
+                        "",
+                        byEngine,
+                        List.of(),
+                        null,
+                        0,
+                        EngineFault.NONE,
+                        SwarmSnapshot.LocalState.OTHER));
         List<Manager> living = pick(alive);
         for (Manager manager : Site.managers(9, 0)) {
             scene.fact(

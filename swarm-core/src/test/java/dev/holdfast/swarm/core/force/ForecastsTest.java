@@ -77,7 +77,8 @@ class ForecastsTest {
                                             1,
                                             false,
                                             false,
-                                            false),
+                                            false,
+                                            SwarmService.Template.of(List.of())),
                                     1);
                     assertThat(ofA(s).afterSeconds()).isEqualTo(30);
                 }),

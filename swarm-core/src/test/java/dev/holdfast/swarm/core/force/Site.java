@@ -255,7 +255,8 @@ final class Site {
                     other.address,
                     index,
                     Set.of(),
-                    raft);
+                    raft,
+                    SwarmNode.Traits.NONE);
         }
 
         private void second() {
@@ -334,7 +335,19 @@ final class Site {
 
     /** A service with a task on each of these hosts. */
     Site runs(String name, boolean withData, int... hosts) {
-        return runs(new SwarmService(name, name, hosts.length, Map.of(), List.of(), 1, false, withData, false), hosts);
+        return runs(
+                new SwarmService(
+                        name,
+                        name,
+                        hosts.length,
+                        Map.of(),
+                        List.of(),
+                        1,
+                        false,
+                        withData,
+                        false,
+                        SwarmService.Template.of(List.of())),
+                hosts);
     }
 
     Site runs(SwarmService service, int... hosts) {

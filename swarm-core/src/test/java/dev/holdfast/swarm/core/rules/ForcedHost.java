@@ -114,7 +114,8 @@ final class ForcedHost {
                 1,
                 false,
                 localData,
-                oneShot);
+                oneShot,
+                SwarmService.Template.of(List.of()));
     }
 
     static SwarmTask task(String id, String node, int slot, String desired, String state, Instant at) {

@@ -52,7 +52,8 @@ final class Nodes {
                 "10.0.0." + n,
                 10,
                 Set.of(),
-                raft);
+                raft,
+                SwarmNode.Traits.NONE);
     }
 
     /** An agent on host {@code n} that sees a leader. */
@@ -89,7 +90,8 @@ final class Nodes {
 
     /** The service db runs on that node. */
     static Scene runs(Scene scene, String node, boolean data, String... constraints) {
-        SwarmService db = new SwarmService("db", "db", 1, Map.of(), List.of(), 5, false, data, false);
+        SwarmService db = new SwarmService(
+                "db", "db", 1, Map.of(), List.of(), 5, false, data, false, SwarmService.Template.of(List.of()));
         return scene.fact(
                 new Question.Services(),
                 new ApiReply.Ok<>(new Workload(

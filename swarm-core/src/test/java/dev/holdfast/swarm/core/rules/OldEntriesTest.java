@@ -139,7 +139,17 @@ class OldEntriesTest {
     }
 
     private static SwarmNode successor(String... labels) {
-        return new SwarmNode("m9", "host3", "worker", "active", "ready", "10.0.0.3", 12, Set.of(labels), null);
+        return new SwarmNode(
+                "m9",
+                "host3",
+                "worker",
+                "active",
+                "ready",
+                "10.0.0.3",
+                12,
+                Set.of(labels),
+                null,
+                SwarmNode.Traits.NONE);
     }
 
     private static Scene lists(Scene scene, String nodes, SwarmNode... more) {
@@ -191,7 +201,10 @@ class OldEntriesTest {
     })
     void anEntryOfANodeThatNeverCameGoes(String host, String address, String state, int seconds, boolean goes) {
         Scene scene = lists(
-                scene("L1"), "L1", new SwarmNode("m9", host, "manager", "active", state, address, 12, Set.of(), null));
+                scene("L1"),
+                "L1",
+                new SwarmNode(
+                        "m9", host, "manager", "active", state, address, 12, Set.of(), null, SwarmNode.Traits.NONE));
         assertThat(plan(scene.pass(seconds)))
                 .isEqualTo(goes ? "remove m9 never-came" : "nothing-to-do as-it-should-be");
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -78,7 +79,9 @@ class PartitionTest {
                                 List.of(),
                                 List.of(),
                                 null,
-                                0));
+                                0,
+                                EngineFault.NONE,
+                                SwarmSnapshot.LocalState.OTHER));
         for (int i = 0; i < seconds; i++) {
             scene.tick(Duration.ofSeconds(1)).round();
         }

@@ -74,7 +74,18 @@ class RejoinTest {
     }
 
     private void engine(SwarmState state, String nodeId) {
-        scene.engine(new SwarmSnapshot(state, "", null, nodeId, "", List.of(), List.of(), null, 0));
+        scene.engine(new SwarmSnapshot(
+                state,
+                "",
+                null,
+                nodeId,
+                "",
+                List.of(),
+                List.of(),
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER));
     }
 
     private void engineWith(String component, Object value) {

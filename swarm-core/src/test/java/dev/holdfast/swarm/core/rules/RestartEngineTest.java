@@ -57,7 +57,17 @@ class RestartEngineTest {
             case "lacks tasks" -> host.web = ForcedHost.web(2, false, false);
             case "done" -> host.tasks.set(0, ForcedHost.task("t2", "m1", 1, "shutdown", "complete", host.now()));
             case "update" ->
-                host.web = new SwarmService("web", "web", 1, Map.of(), host.web.ports(), 2, true, false, false);
+                host.web = new SwarmService(
+                        "web",
+                        "web",
+                        1,
+                        Map.of(),
+                        host.web.ports(),
+                        2,
+                        true,
+                        false,
+                        false,
+                        SwarmService.Template.of(List.of()));
             case "clients" ->
                 scene.fact(
                         Question.Clients.ROUTINE,
@@ -103,10 +113,21 @@ class RestartEngineTest {
                         "",
                         1,
                         Set.of(),
-                        raft);
+                        raft,
+                        SwarmNode.Traits.NONE);
                 var cluster = new ClusterFacts("cluster", circumstance.equals("autolock"), 0, null, 0);
                 scene.engine(new SwarmSnapshot(
-                        SwarmState.HAS_LEADER, "", null, "m1", "", List.of(raft), List.of(self), cluster, 0));
+                        SwarmState.HAS_LEADER,
+                        "",
+                        null,
+                        "m1",
+                        "",
+                        List.of(raft),
+                        List.of(self),
+                        cluster,
+                        0,
+                        EngineFault.NONE,
+                        SwarmSnapshot.LocalState.OTHER));
             }
             default ->
                 host.harms = List.of(RestartHarm.Kind.valueOf(circumstance).of("db"));

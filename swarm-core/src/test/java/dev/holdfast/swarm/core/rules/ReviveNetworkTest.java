@@ -3,10 +3,12 @@ package dev.holdfast.swarm.core.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
@@ -65,7 +67,18 @@ class ReviveNetworkTest {
     }
 
     private void stopNode() {
-        host.scene.engine(new SwarmSnapshot(SwarmState.INACTIVE, "", null, "", "", List.of(), List.of(), null, 0));
+        host.scene.engine(new SwarmSnapshot(
+                SwarmState.INACTIVE,
+                "",
+                null,
+                "",
+                "",
+                List.of(),
+                List.of(),
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER));
     }
 
     private void revive(Result result) {
@@ -130,7 +143,10 @@ class ReviveNetworkTest {
                         null,
                         null,
                         Serving.NONE,
-                        null));
+                        null,
+                        null,
+                        null,
+                        ForceNews.NONE));
             default -> {}
         }
         assertThat(host.plan(Rules.START_NODE)).isEqualTo(plan);

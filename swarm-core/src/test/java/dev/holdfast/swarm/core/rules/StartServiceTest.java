@@ -41,8 +41,7 @@ class StartServiceTest {
         Instant later = host.now().plusNanos(1);
         switch (circumstance) {
             case "lost container" ->
-                host.tasks.add(
-                        ForcedHost.task("next", "m1", 1, "shutdown", "", later).with("failed", SwarmTask.NO_CONTAINER));
+                host.tasks.add(withoutContainer(ForcedHost.task("next", "m1", 1, "shutdown", "failed", later)));
             case "long delay" -> host.tasks.add(ForcedHost.task("next", "m1", 1, "ready", "waiting", later));
             case "another runs" ->
                 host.tasks.add(ForcedHost.task("other", "m1", 2, "running", "running", Instant.EPOCH));
@@ -76,5 +75,18 @@ class StartServiceTest {
         host.run(1).forceWithoutBalancer().managers(2, 2);
         complete();
         assertThat(host.plan(Rules.START_SERVICE)).isEqualTo("pin keep-with-data");
+    }
+
+    private static SwarmTask withoutContainer(SwarmTask it) {
+        return new SwarmTask(
+                it.id(),
+                it.serviceId(),
+                it.nodeId(),
+                it.slot(),
+                it.desired(),
+                it.state(),
+                SwarmTask.NO_CONTAINER,
+                it.at(),
+                it.addresses());
     }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.services;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -20,7 +21,8 @@ class NetworkCheckTest {
     private static SwarmNode node(int number, String role, String state) {
         String id = "n" + number;
         Manager manager = role.equals("manager") ? new Manager(id, id, null, "reachable", number == 1) : null;
-        return new SwarmNode(id, id, role, "active", state, "10.0.0." + number, 1, Set.of(), manager);
+        return new SwarmNode(
+                id, id, role, "active", state, "10.0.0." + number, 1, Set.of(), manager, SwarmNode.Traits.NONE);
     }
 
     @ParameterizedTest
@@ -42,8 +44,18 @@ class NetworkCheckTest {
                 node(2, "manager", "ready"),
                 node(3, "worker", "ready"),
                 node(4, "worker", "down"));
-        SwarmSnapshot seen =
-                new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "n1", "10.0.0.1", List.of(), nodes, null, 0);
+        SwarmSnapshot seen = new SwarmSnapshot(
+                SwarmState.HAS_LEADER,
+                "",
+                null,
+                "n1",
+                "10.0.0.1",
+                List.of(),
+                nodes,
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER);
         Set<String> addresses = Stream.of(peers.split(" ", -1))
                 .filter(last -> !last.isEmpty())
                 .map(last -> "10.0.0." + last)

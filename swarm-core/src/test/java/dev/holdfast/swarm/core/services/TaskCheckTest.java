@@ -30,7 +30,8 @@ class TaskCheckTest {
     }
 
     private List<String> checked(int replicas) {
-        SwarmService service = new SwarmService("web", "web", replicas, Map.of(), ports, 1, false, false, false);
+        SwarmService service = new SwarmService(
+                "web", "web", replicas, Map.of(), ports, 1, false, false, false, SwarmService.Template.of(List.of()));
         return new TaskCheck(unready, stopped, NOW)
                 .check(service, tasks).stream()
                         .map(check -> (check.good() ? "good: " : "bad: ") + check.text())
@@ -57,7 +58,8 @@ class TaskCheckTest {
     }
 
     private void nodeIs(String state) {
-        SwarmNode node = new SwarmNode("n1", "h1", "worker", "active", state, "10.0.0.1", 1, Set.of(), null);
+        SwarmNode node = new SwarmNode(
+                "n1", "h1", "worker", "active", state, "10.0.0.1", 1, Set.of(), null, SwarmNode.Traits.NONE);
         unready = Map.of("n1", node);
     }
 

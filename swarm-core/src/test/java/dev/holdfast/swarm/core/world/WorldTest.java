@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.world;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -22,7 +23,20 @@ class WorldTest {
 
     private static Engine.Reading reading(SwarmState state, String nodeId, String folder) {
         return new Engine.Reading(
-                new SwarmSnapshot(state, "", null, nodeId, "", List.of(), List.of(), null, 0), folder, false);
+                new SwarmSnapshot(
+                        state,
+                        "",
+                        null,
+                        nodeId,
+                        "",
+                        List.of(),
+                        List.of(),
+                        null,
+                        0,
+                        EngineFault.NONE,
+                        SwarmSnapshot.LocalState.OTHER),
+                folder,
+                false);
     }
 
     @ParameterizedTest
