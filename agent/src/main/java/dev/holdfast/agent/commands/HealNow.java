@@ -64,10 +64,7 @@ public final class HealNow {
             Orders.Outcome outcome = orders.heal();
             History.Entry entry = outcome.entry();
             return entry == null
-                    ? new Outcome(
-                            Result.CANCELLED,
-                            false,
-                            outcome.plan().explanation() + " [" + outcome.plan().reasonLabel() + "]")
+                    ? new Outcome(Result.CANCELLED, false, outcome.plan().withLabel())
                     : new Outcome(
                             entry.result(), entry.result() == Result.SUCCESS && orders.awaitNetwork(), entry.answer());
         }

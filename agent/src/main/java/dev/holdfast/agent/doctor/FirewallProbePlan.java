@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -38,10 +37,7 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
         Stream<String> nodes = swarm.stream()
                 .flatMap(seen -> Stream.concat(
                         seen.nodes().stream().map(SwarmNode::address),
-                        seen.managers().stream()
-                                .map(Manager::endpoint)
-                                .filter(Objects::nonNull)
-                                .map(Endpoint::host)));
+                        Manager.endpoints(seen.managers()).map(Endpoint::host)));
         return !isOwn(address)
                 && !remote.isLoopbackAddress()
                 && (cards.stream().anyMatch(card -> isOn(card, remote))

@@ -57,7 +57,7 @@ public final class HealEventForwarder implements HealListener {
 
     @Override
     public void acted(History.Entry entry) {
-        if (entry.wasMade() && entry.act().action() == Action.FORCE) {
+        if (entry.wasMade() && entry.action() == Action.FORCE) {
             timeline.add(Timeline.Kind.HEALING, "", "forced", entry.result().label(), entry.answer());
         }
     }

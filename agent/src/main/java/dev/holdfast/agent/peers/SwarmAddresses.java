@@ -22,8 +22,8 @@ public final class SwarmAddresses {
 
     /** {@return the addresses of all nodes last known} */
     public synchronized Set<InetAddress> of(Optional<World> world) {
-        Set<InetAddress> listed = world.flatMap(known -> known.engine().withLeader()).stream()
-                .flatMap(seen -> seen.nodes().stream())
+        Set<InetAddress> listed = world.stream()
+                .flatMap(known -> known.nodes().stream())
                 .map(SwarmNode::address)
                 .map(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
                 .filter(Objects::nonNull)

@@ -251,7 +251,7 @@ public record SwarmReport(
                 Attempts.inARow(world),
                 seen.map(SwarmSnapshot::nodeId).orElse(""),
                 world.clusterId(),
-                world.memory().copy().version(),
+                world.version(),
                 ServiceHealth.of(world)
                         .map(health -> Services.of(health, healing.round().plan(Rules.RESTART_ENGINE)))
                         .orElseGet(() -> heals

@@ -104,8 +104,8 @@ public final class Journal {
     /** Records and logs how it ended. */
     public synchronized History.Entry end(History.Entry entry, Result result, String answer) {
         History.Entry ended = entry.end(result, answer, clock.moment());
-        String action = entry.act().action().label();
-        counts.merge(new Outcome(entry.act().action(), result), 1L, Long::sum);
+        String action = entry.action().label();
+        counts.merge(new Outcome(entry.action(), result), 1L, Long::sum);
         switch (result) {
             case SUCCESS -> LOG.warn("Swarm: {}: {}", action, answer);
             case FAILURE -> LOG.error("Swarm: {} failed: {}", action, answer);

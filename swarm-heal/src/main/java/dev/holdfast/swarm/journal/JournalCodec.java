@@ -57,11 +57,11 @@ final class JournalCodec {
 
     private static ObjectNode object(History.Entry entry) {
         boolean begins = entry.result() == Result.RUNNING;
-        boolean force = entry.act().action() == Action.FORCE;
+        boolean force = entry.action() == Action.FORCE;
         ObjectNode line = line(
                         entry.ended().wall(), begins ? (force ? "attempt" : "before") : (force ? "result" : "after"))
                 .put("id", HexFormat.of().toHexDigits(entry.id()))
-                .put("action", entry.act().action().label())
+                .put("action", entry.action().label())
                 .put("subject", entry.act().subject())
                 .put("reason", entry.act().reasonLabel());
         if (!begins) {

@@ -76,11 +76,7 @@ final class Executor {
                 .orElseGet(() -> History.Entry.begin(id, admitted, ports.clock().moment()));
         if (!(plan instanceof Plan.Act act) || Thread.currentThread().isInterrupted()) {
             return journal.end(
-                    entry,
-                    Result.CANCELLED,
-                    plan instanceof Plan.Act
-                            ? "the agent stops"
-                            : plan.explanation() + " [" + plan.reasonLabel() + "]");
+                    entry, Result.CANCELLED, plan instanceof Plan.Act ? "the agent stops" : plan.withLabel());
         }
         LOG.warn(
                 "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());

@@ -93,9 +93,7 @@ public final class Orders {
                 refusal -> new Outcome(refusal, null));
         if (outcome.entry() == null) {
             journal.note(
-                    "order",
-                    "order to heal not carried out: " + outcome.plan().explanation() + " ["
-                            + outcome.plan().reasonLabel() + "]");
+                    "order", "order to heal not carried out: " + outcome.plan().withLabel());
         }
         return outcome;
     }

@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.peer.TaskAssignments;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -45,10 +44,7 @@ public interface OnceEngine {
     /** {@return {@link #managers}, from a poll} */
     static List<Endpoint> managersOfWorker(@Nullable SwarmSnapshot seen) {
         return seen != null && seen.state() == SwarmState.WORKER
-                ? seen.managers().stream()
-                        .map(Manager::endpoint)
-                        .filter(Objects::nonNull)
-                        .toList()
+                ? Manager.endpoints(seen.managers()).toList()
                 : List.of();
     }
 

@@ -3,7 +3,6 @@ package dev.holdfast.swarm.once;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.once.OncePolicy;
 import dev.holdfast.swarm.core.peer.AgentReport;
@@ -456,7 +455,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
      */
     private @Nullable TaskAssignments askOthers(String node, List<Endpoint> managers) {
         List<String> agents = agentsOf(managers).stream()
-                .filter(report -> report.state() == SwarmState.HAS_LEADER)
+                .filter(AgentReport::seesLeader)
                 .map(AgentReport::agent)
                 .limit(MAX_PEERS)
                 .toList();

@@ -19,7 +19,6 @@ import dev.holdfast.swarm.host.LocalAddresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -36,19 +35,14 @@ record ForceSensors(Ports ports, World world) {
                 engine.freeBytes(),
                 engine.isKeyEncrypted(),
                 moved(),
-                world.membership().others().stream()
-                        .flatMap(manager -> Stream.ofNullable(manager.endpoint()))
+                Manager.endpoints(world.membership().others())
                         .flatMap(manager -> Stream.ofNullable(detour(manager)))
                         .toList());
     }
 
     private LocalFacts.@Nullable AddressChange moved() {
-        InetAddress known = world.managers().stream()
-                .filter(manager -> manager.id().equals(world.nodeId()))
-                .findFirst()
-                .map(Manager::endpoint)
-                .map(Endpoint::address)
-                .orElse(ownAddress());
+        InetAddress known =
+                world.ownManager().map(Manager::endpoint).map(Endpoint::address).orElse(ownAddress());
         Set<InetAddress> vips = world.settings().swarm().vips();
         if (known == null || vips.contains(known)) {
             return null;
@@ -58,7 +52,7 @@ record ForceSensors(Ports ports, World world) {
     }
 
     Sightings.Probe probe(Endpoint manager) {
-        List<AgentReport> agents = world.hosts().heardWithin(Hosts.PRESENT, world.now());
+        List<AgentReport> agents = world.heard(Hosts.PRESENT);
         List<Supplier<Reach>> probes = new ArrayList<>();
         agents.forEach(other -> probes.add(() -> ports.peers()
                         .ask(other.agent(), new PeerRequest.Reach(manager), Sensors.PEER_TIMEOUT)
@@ -106,15 +100,7 @@ record ForceSensors(Ports ports, World world) {
     }
 
     private List<InetAddress> deaf(List<InetAddress> routers) {
-        return ports
-                .threads()
-                .map(
-                        routers,
-                        router -> Optional.of(router)
-                                .filter(_ -> !ports.managers().hostAnswers(router)))
-                .stream()
-                .flatMap(Optional::stream)
-                .toList();
+        return ports.threads().filter(routers, router -> !ports.managers().hostAnswers(router));
     }
 
     private @Nullable InetAddress ownAddress() {

@@ -5,7 +5,6 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.Secret;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -39,7 +38,7 @@ public sealed interface JoinAccess {
         return switch (find(ports, way.former(), way.agents())) {
             case Closed(Plan plan) -> Optional.of(plan);
             case Open open
-            when world.engine().is(SwarmState.HAS_LEADER) && !isOwn(ports, open.token()) ->
+            when world.hasLeader() && !isOwn(ports, open.token()) ->
                 Optional.of(new Plan.Refuse(Reason.ANOTHER_TOKEN, ""));
             case Open _ -> Optional.empty();
         };
@@ -92,14 +91,7 @@ public sealed interface JoinAccess {
     }
 
     private static List<Endpoint> filter(Ports ports, List<Endpoint> managers, Predicate<Endpoint> wanted) {
-        return ports
-                .threads()
-                .map(
-                        managers.stream().limit(MAX_MANAGERS).toList(),
-                        one -> Optional.of(one).filter(wanted))
-                .stream()
-                .flatMap(Optional::stream)
-                .toList();
+        return ports.threads().filter(managers.stream().limit(MAX_MANAGERS).toList(), wanted);
     }
 
     private static JoinAccess closed(Reason reason, String detail) {

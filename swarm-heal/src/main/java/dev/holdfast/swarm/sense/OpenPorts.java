@@ -12,18 +12,8 @@ final class OpenPorts {
 
     static List<Serving.Sighting> of(Question.OpenPorts question, Ports ports) {
         return ports.threads().map(question.hosts(), host -> {
-            List<Endpoint> endpoints = host.ports().stream()
-                    .map(port -> new Endpoint(host.address(), port))
-                    .toList();
-            // The mesh takes turns between its tasks, and one of them may just have died.
-            List<Boolean> open = ports.threads()
-                    .map(
-                            endpoints,
-                            endpoint -> IntStream.range(0, 2)
-                                    .anyMatch(_ -> ports.managers().answers(endpoint)));
-            List<Integer> answering = host.ports().stream()
-                    .filter(port -> open.get(host.ports().indexOf(port)))
-                    .toList();
+            List<Integer> answering =
+                    ports.threads().filter(host.ports(), port -> answers(new Endpoint(host.address(), port), ports));
             return new Serving.Sighting(
                     host.agent(),
                     answering,
@@ -31,5 +21,10 @@ final class OpenPorts {
                             .filter(port -> !answering.contains(port))
                             .toList());
         });
+    }
+
+    /** Tries twice: the mesh takes turns between its tasks, and one of them may just have died. */
+    private static boolean answers(Endpoint port, Ports ports) {
+        return IntStream.range(0, 2).anyMatch(_ -> ports.managers().answers(port));
     }
 }

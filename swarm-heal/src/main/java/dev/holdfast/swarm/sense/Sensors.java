@@ -23,9 +23,9 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -81,9 +81,7 @@ public final class Sensors {
             case Question.LogEnd _ -> ports.swarm().lastIndex();
             case Question.Connect(Endpoint to) -> ports.managers().answers(to);
             case Question.Stalled _ ->
-                world.managers().stream()
-                        .map(Manager::endpoint)
-                        .filter(Objects::nonNull)
+                Manager.endpoints(world.managers())
                         .filter(ports.host()::isStalled)
                         .collect(Collectors.toSet());
             case Question.LinksDown _ -> ports.host().linksDown();
@@ -150,15 +148,10 @@ public final class Sensors {
                 .filter(node ->
                         !node.id().equals(map.nodeId()) && !node.address().isEmpty())
                 .toList();
-        return ports
-                .threads()
-                .map(
-                        others,
-                        node -> Optional.of(node.id())
-                                .filter(_ ->
-                                        ports.managers().answers(new Endpoint(node.address(), Endpoint.GOSSIP_PORT))))
-                .stream()
-                .flatMap(Optional::stream)
+        Predicate<TaskMap.Node> lives =
+                node -> ports.managers().answers(new Endpoint(node.address(), Endpoint.GOSSIP_PORT));
+        return ports.threads().filter(others, lives).stream()
+                .map(TaskMap.Node::id)
                 .collect(Collectors.toSet());
     }
 

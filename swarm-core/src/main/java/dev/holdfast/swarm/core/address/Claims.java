@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.address;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
-import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
@@ -102,7 +101,7 @@ final class Claims {
         }
         // A worker can't ask the leader.
         List<SwarmTask> ending = endingTasks(world);
-        for (AgentReport agent : world.hosts().heardWithin(Hosts.PRESENT, world.now())) {
+        for (AgentReport agent : world.heard(Hosts.PRESENT)) {
             List<String> there = ending.stream()
                     .filter(task -> task.nodeId().equals(agent.nodeId()))
                     .map(SwarmTask::id)
@@ -123,11 +122,7 @@ final class Claims {
 
     /** {@return the services; none unless this is a manager with a leader} */
     static Stream<SwarmService> services(World world) {
-        return workload(world).stream().flatMap(all -> all.services().stream());
-    }
-
-    static Optional<Workload> workload(World world) {
-        return world.engine().withLeader().flatMap(_ -> world.value(new Question.Services()));
+        return world.workload().stream().flatMap(all -> all.services().stream());
     }
 
     private static List<SwarmTask> endingTasks(World world) {
@@ -137,7 +132,7 @@ final class Claims {
                 .collect(Collectors.toSet());
         return claiming.isEmpty()
                 ? List.of()
-                : workload(world).orElseThrow().tasks().stream()
+                : world.workload().orElseThrow().tasks().stream()
                         .filter(task -> claiming.contains(task.serviceId())
                                 && task.state().equals("running")
                                 && !task.isWanted())

@@ -58,7 +58,7 @@ final class PublishedPorts {
 
     /** {@return the ports that should answer on every node; null unless this is a manager with a leader} */
     static @Nullable List<Integer> byLeader(World world) {
-        return Claims.workload(world).isEmpty()
+        return world.workload().isEmpty()
                 ? null
                 : Serving.limited(Claims.services(world)
                         .filter(service ->

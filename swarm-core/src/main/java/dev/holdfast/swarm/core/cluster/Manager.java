@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.cluster;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,15 @@ public record Manager(String id, String hostname, @Nullable Endpoint endpoint, S
     /** {@return their names for display} */
     public static String names(List<Manager> managers) {
         return String.join(", ", managers.stream().map(Manager::displayName).toList());
+    }
+
+    /** {@return their addresses, as far as they are known} */
+    public static Stream<Endpoint> endpoints(List<Manager> managers) {
+        return managers.stream().flatMap(manager -> Stream.ofNullable(manager.endpoint()));
+    }
+
+    public static List<Manager> without(List<Manager> managers, String id) {
+        return managers.stream().filter(manager -> !manager.id().equals(id)).toList();
     }
 
     /** {@return whether the leader reaches it} */

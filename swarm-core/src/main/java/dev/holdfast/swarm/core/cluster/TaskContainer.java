@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.cluster;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A running container of a service on this engine, which lists it even without a leader.
@@ -46,9 +47,16 @@ public record TaskContainer(
 
     /** {@return the ids of the services of those that have an unnamed volume} */
     public static Set<String> withUnnamedVolume(List<TaskContainer> all) {
-        return all.stream()
-                .filter(TaskContainer::unnamedVolume)
-                .map(TaskContainer::serviceId)
-                .collect(Collectors.toSet());
+        return services(all.stream().filter(TaskContainer::unnamedVolume));
+    }
+
+    /** {@return the ids of the services of those that are not frozen} */
+    public static Set<String> runningServices(List<TaskContainer> all) {
+        return services(all.stream().filter(task -> !task.frozen()));
+    }
+
+    /** {@return the ids of their services} */
+    public static Set<String> services(Stream<TaskContainer> tasks) {
+        return tasks.map(TaskContainer::serviceId).collect(Collectors.toSet());
     }
 }

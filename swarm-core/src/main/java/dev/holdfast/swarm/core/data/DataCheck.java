@@ -34,7 +34,7 @@ public final class DataCheck {
         if (wish.action() == Action.JOIN) {
             return List.of(new Need(new Question.Containers(), EVERY));
         }
-        return movesTasks(wish.action()) && world.engine().is(SwarmState.HAS_LEADER)
+        return movesTasks(wish.action()) && world.hasLeader()
                 ? List.of(new Need(new Question.Services(), EVERY), new Need(new Question.Containers(), EVERY))
                 : List.of();
     }
@@ -63,7 +63,7 @@ public final class DataCheck {
             return null;
         }
         List<TaskContainer> containers = world.value(new Question.Containers()).orElse(null);
-        if (containers == null || !knowsServices(world)) {
+        if (containers == null || world.workload().isEmpty()) {
             return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
         }
         TaskMap map = world.memory().tasks();
@@ -72,7 +72,7 @@ public final class DataCheck {
             Predicate<Exposure> started = one -> one.spec().id().equals(wish.subject());
             return protect(all, started, started, map);
         }
-        Set<String> here = containers.stream().map(TaskContainer::serviceId).collect(Collectors.toSet());
+        Set<String> here = TaskContainer.services(containers.stream());
         Predicate<Exposure> stopped = one -> here.contains(one.spec().id());
         // While the only manager is away, any node may miss its heartbeats.
         return protect(
@@ -85,7 +85,7 @@ public final class DataCheck {
 
     /** {@return the same for another node that wants to leave and join again} */
     public static @Nullable Plan beforeLeave(World world, String nodeId) {
-        if (!knowsServices(world)) {
+        if (world.workload().isEmpty()) {
             return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
         }
         TaskMap map = world.memory().tasks();
@@ -106,16 +106,11 @@ public final class DataCheck {
                 .filter(SwarmService::localData)
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
-        List<String> left = world.value(new Question.Containers()).orElse(List.of()).stream()
+        List<String> left = world.containers().stream()
                 .filter(task -> !task.frozen() && withData.contains(task.serviceId()))
                 .map(TaskContainer::container)
                 .toList();
         return left.isEmpty() ? null : new Plan.Refuse(Reason.OLD_TASKS_RUN, "docker stop " + Excerpt.join(" ", left));
-    }
-
-    private static boolean knowsServices(World world) {
-        return world.engine().is(SwarmState.HAS_LEADER)
-                && world.value(new Question.Services()).isPresent();
     }
 
     private static boolean isOn(Exposure one, String nodeId, TaskMap map) {
@@ -182,8 +177,7 @@ public final class DataCheck {
     }
 
     private static Set<String> unnamedHere(World world) {
-        return TaskContainer.withUnnamedVolume(
-                world.value(new Question.Containers()).orElse(List.of()));
+        return TaskContainer.withUnnamedVolume(world.containers());
     }
 
     private static @Nullable Plan refuse(Stream<Exposure> exposed, String advice) {

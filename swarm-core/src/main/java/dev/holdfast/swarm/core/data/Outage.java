@@ -69,7 +69,7 @@ public record Outage(
         Set<String> reported = new HashSet<>(survivors.listed().getOrDefault(map.nodeId(), Set.of()));
         Set<String> asMapped = new HashSet<>(survivors.answering());
         asMapped.removeAll(survivors.listed().keySet());
-        for (AgentReport report : world.hosts().heardWithin(Hosts.PRESENT, world.now())) {
+        for (AgentReport report : world.heard(Hosts.PRESENT)) {
             if (report.runningServices() == null) {
                 asMapped.add(report.nodeId());
             } else {
@@ -117,10 +117,7 @@ public record Outage(
             node.map(TaskMap.Node::drained)
                     .filter(at -> world.now().wall().isBefore(at.plus(RECENT_DRAIN)))
                     .map(_ -> "was drained")
-                    .or(() -> Optional.ofNullable(manager.endpoint())
-                            .map(world.hosts()::agentAt)
-                            .flatMap(world.hosts()::named)
-                            .flatMap(host -> host.expectedBack(lost, world.now())))
+                    .or(() -> world.hosts().of(manager).flatMap(host -> host.expectedBack(lost, world.now())))
                     .ifPresent(
                             why -> expected.add(node.map(TaskMap.Node::address).orElse(manager.id()) + " " + why));
         }

@@ -31,17 +31,12 @@ record Survivors(Set<String> answering, Map<String, Set<String>> listed) {
             return null;
         }
         Map<String, Set<String>> listed = new HashMap<>();
-        for (AgentReport report : world.hosts().heardWithin(Hosts.PRESENT, world.now())) {
+        for (AgentReport report : world.heard(Hosts.PRESENT)) {
             if (report.runningServices() != null && speaksFor(report.agent(), report.nodeId(), world)) {
                 listed.put(report.nodeId(), report.runningServices());
             }
         }
-        listed.put(
-                map.nodeId(),
-                here.stream()
-                        .filter(task -> !task.frozen())
-                        .map(TaskContainer::serviceId)
-                        .collect(Collectors.toSet()));
+        listed.put(map.nodeId(), TaskContainer.runningServices(here));
         return new Survivors(
                 map.nodes().keySet().stream()
                         .filter(id -> world.timers().signs().has(id, world))

@@ -5,7 +5,6 @@ import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
@@ -53,7 +52,7 @@ public final class DataFindings {
 
     public static List<Finding> of(World world) {
         TaskMap map = world.memory().tasks();
-        if (!map.nodeId().equals(world.nodeId()) || !world.engine().is(SwarmState.HAS_LEADER)) {
+        if (!map.nodeId().equals(world.nodeId()) || !world.hasLeader()) {
             return List.of();
         }
         Set<String> managers = world.managers().size() < 2
@@ -62,7 +61,7 @@ public final class DataFindings {
                         .map(manager -> map.host(manager.id()))
                         .collect(Collectors.toSet());
         // A new leader needs some seconds to hear the living nodes.
-        List<SwarmNode> nodes = world.engine().withLeader().orElseThrow().nodes();
+        List<SwarmNode> nodes = world.nodes();
         List<String> unheard = nodes.stream()
                 .filter(SwarmNode::isUnknown)
                 .map(node -> map.host(node.id()))

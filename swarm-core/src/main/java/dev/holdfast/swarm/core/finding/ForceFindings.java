@@ -26,9 +26,8 @@ public final class ForceFindings {
             found.add(new Finding(Code.SWARM_NODE_SICK, "", sentence(sick.text()), sick.steps()));
         }
         // A single manager has no quorum to lose. But every repair needs the journal.
-        boolean mayHaveToHeal =
-                (world.engine().is(SwarmState.HAS_LEADER) || world.engine().is(SwarmState.NO_LEADER))
-                        && world.managers().size() > 1;
+        boolean mayHaveToHeal = (world.hasLeader() || world.engine().is(SwarmState.NO_LEADER))
+                && world.managers().size() > 1;
         for (Plan obstacle : Obstacles.ofManager(world)) {
             if (mayHaveToHeal
                     || (obstacle.reason() == Reason.STATE_NOT_SAVED

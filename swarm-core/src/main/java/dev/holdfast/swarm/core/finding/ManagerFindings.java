@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.ForceNews.Overruled;
 import dev.holdfast.swarm.core.world.Partition;
 import dev.holdfast.swarm.core.world.World;
@@ -24,7 +23,7 @@ public final class ManagerFindings {
     }
 
     private static Optional<Finding> warning(World world) {
-        if (!Partition.hasRival(world) || !world.engine().is(SwarmState.HAS_LEADER)) {
+        if (!Partition.hasRival(world) || !world.hasLeader()) {
             return Optional.empty();
         }
         List<Manager> rivals = world.managers().stream()
@@ -58,11 +57,7 @@ public final class ManagerFindings {
     }
 
     private static String ownName(World world) {
-        return world.managers().stream()
-                .filter(manager -> manager.id().equals(world.nodeId()))
-                .map(Manager::hostname)
-                .findFirst()
-                .orElse("this host");
+        return world.ownManager().map(Manager::hostname).orElse("this host");
     }
 
     private static Finding describe(String keeper, Overruled overruled) {

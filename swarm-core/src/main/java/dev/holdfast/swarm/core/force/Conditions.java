@@ -4,7 +4,6 @@ import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.data.DataCheck;
@@ -12,6 +11,7 @@ import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.services.StoppedTasks;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
@@ -19,8 +19,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -120,12 +118,13 @@ public final class Conditions {
         // The engine lists them in a new order each time.
         List<Manager> before = (known.size() > 1 ? known : listed)
                 .stream().sorted(Comparator.comparing(Manager::id)).toList();
-        Set<String> tasks = world.value(new Question.Containers()).orElse(List.of()).stream()
-                .map(TaskContainer::taskId)
-                .collect(Collectors.toCollection(TreeSet::new));
+
         return new Plan.Act(
                 new Call.Force(
-                        new ForceRequest(address, port, world.cluster()), before, tasks, DataCheck.pinsForForce(world)),
+                        new ForceRequest(address, port, world.cluster()),
+                        before,
+                        StoppedTasks.here(world),
+                        DataCheck.pinsForForce(world)),
                 reason,
                 evidence + "; advertising " + address.getHostAddress());
     }

@@ -7,7 +7,6 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
-import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Order;
@@ -50,7 +49,7 @@ public final class Evidence {
         if (poll == null) {
             return List.of();
         }
-        boolean leader = world.engine().is(SwarmState.HAS_LEADER);
+        boolean leader = world.hasLeader();
         boolean calm = leader
                 || world.engine().is(SwarmState.WORKER)
                 || !world.memory().everInSwarm();
@@ -83,8 +82,7 @@ public final class Evidence {
             return List.of();
         }
         List<Question<?>> questions = new ArrayList<>(List.of(new Question.Rivals()));
-        world.membership().others().stream()
-                .flatMap(manager -> Stream.ofNullable(manager.endpoint()))
+        Manager.endpoints(world.membership().others())
                 .distinct()
                 .forEach(manager -> questions.add(new Question.Probe(manager)));
         if (lost) {
@@ -147,12 +145,6 @@ public final class Evidence {
                         .filter(seen -> !seen.reporter().isEmpty())
                         .map(seen -> " as " + seen.reporter() + " says")
                         .orElse("");
-    }
-
-    static Optional<Hosts.Host> agentOf(Manager manager, World world) {
-        return Optional.ofNullable(manager.endpoint())
-                .map(world.hosts()::agentAt)
-                .flatMap(world.hosts()::named);
     }
 
     private static Optional<Sightings.Sighting> sighting(Manager manager, World world) {

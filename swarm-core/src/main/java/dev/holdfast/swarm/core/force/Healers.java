@@ -30,11 +30,10 @@ public final class Healers {
     /** {@return whether another agent sees a leader, or is MASTER and can heal} Two MASTERs must not both leave it to the other. */
     public static boolean canLeaveHealingToOthers(World world, boolean observes) {
         // A host that never had a Swarm has none to compare with.
-        List<AgentReport> others = world.memory().everInSwarm()
-                ? world.agents(Hosts.PRESENT)
-                : world.hosts().heardWithin(Hosts.PRESENT, world.now());
+        List<AgentReport> others =
+                world.memory().everInSwarm() ? world.agents(Hosts.PRESENT) : world.heard(Hosts.PRESENT);
         return others.stream()
-                .anyMatch(report -> report.state() == SwarmState.HAS_LEADER
+                .anyMatch(report -> report.seesLeader()
                         || (world.memory().everInSwarm()
                                 && !world.role().isMaster()
                                 && (observes ? report.master() : report.mayHeal())
@@ -46,7 +45,7 @@ public final class Healers {
         return !world.role().isMaster()
                 && (world.timers().waiting().cutOffSince() != null
                         || world.agents(Hosts.PRESENT).stream()
-                                .anyMatch(report -> report.master() && report.state() == SwarmState.HAS_LEADER));
+                                .anyMatch(report -> report.master() && report.seesLeader()));
     }
 
     /** {@return since when it is up to this host: as MASTER, or because it is asked} */
@@ -59,12 +58,8 @@ public final class Healers {
                         .min(Moment::compareTo)
                         // Otherwise that MASTER heals, and only one may.
                         .filter(_ -> world.agents(SwarmSnapshot.MAX_AGE).stream()
-                                .noneMatch(other -> isHealer(other)
-                                        && other.lineage()
-                                                        .compareTo(world.memory()
-                                                                .copy()
-                                                                .version())
-                                                >= 0)));
+                                .noneMatch(other ->
+                                        isHealer(other) && other.lineage().compareTo(world.version()) >= 0)));
     }
 
     /** {@return whether that agent's request to heal counts} One that does not act makes no other host act either. */
@@ -94,17 +89,16 @@ public final class Healers {
 
     /** {@return the agent that is to heal because this MASTER can't} */
     public static Optional<AgentReport> deputy(World world) {
-        if (!world.role().isMaster() || world.engine().is(SwarmState.HAS_LEADER)) {
+        if (!world.role().isMaster() || world.hasLeader()) {
             return Optional.empty();
         }
         // Only a manager that runs can be trusted to know its cluster.
         List<AgentReport> others = world.engine().is(SwarmState.NO_LEADER)
                 ? world.agents(SwarmSnapshot.MAX_AGE)
-                : world.hosts().heardWithin(SwarmSnapshot.MAX_AGE, world.now());
+                : world.heard(SwarmSnapshot.MAX_AGE);
         // After a force of its own, this node can look like a worker or be down, and still come up as leader.
         boolean mayHaveForced = world.history().intent(world.now()) != null || Attempts.inARow(world) > 0;
-        if (mayHaveForced
-                || others.stream().anyMatch(other -> isHealer(other) || other.state() == SwarmState.HAS_LEADER)) {
+        if (mayHaveForced || others.stream().anyMatch(other -> isHealer(other) || other.seesLeader())) {
             return Optional.empty();
         }
         return others.stream()
@@ -115,7 +109,7 @@ public final class Healers {
                 .filter(_ -> Obstacles.first(world) != null && !mayHaveLeader(world));
     }
 
-    private static boolean isHealer(AgentReport other) {
+    static boolean isHealer(AgentReport other) {
         return other.mayHeal() && other.runsWithoutLeader();
     }
 

@@ -49,8 +49,7 @@ final class NewestCopyHere implements OverridableCondition {
         return world.hosts().all().stream()
                 .filter(host -> host.heard().isWithin(SwarmSnapshot.MAX_AGE, world.now())
                         || host.heard().isWithin(world.settings().heal().hold(), world.now()))
-                .filter(host ->
-                        isNewer(host.report(), world.memory().copy().version()) && world.isSameCluster(host.report()))
+                .filter(host -> isNewer(host.report(), world.version()) && world.isSameCluster(host.report()))
                 .max(Comparator.comparing(Hosts.Host::report, Healers.NEWEST));
     }
 
@@ -81,7 +80,7 @@ final class NewestCopyHere implements OverridableCondition {
 
     /** Finds a manager that kept working without this node, and can't heal. A force here would lose its changes. */
     private static Optional<Plan> unfitWithNewerCopy(World world) {
-        StateVersion own = world.memory().copy().version();
+        StateVersion own = world.version();
         return world.agents(SwarmSnapshot.MAX_AGE).stream()
                 .filter(report -> SwarmState.isOutOfOrder(report.state()) || report.runsWithoutLeader())
                 .filter(report -> report.lineage().epoch() >= own.epoch()

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.force;
 
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
@@ -16,7 +15,7 @@ final class NoManualRepairNeeded implements Condition {
 
     @Override
     public @Nullable Plan objection(World world) {
-        Diagnosis diagnosis = world.engine().is(SwarmState.HAS_LEADER) ? null : Diagnosis.of(world);
+        Diagnosis diagnosis = world.hasLeader() ? null : Diagnosis.of(world);
         return diagnosis == null || diagnosis.reason() == Reason.COPY_OLD
                 ? null
                 : new Plan.Refuse(diagnosis.reason(), diagnosis.detail());

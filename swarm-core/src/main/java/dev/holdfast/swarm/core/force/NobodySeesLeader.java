@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -20,7 +19,7 @@ final class NobodySeesLeader implements Condition {
     @Override
     public @Nullable Plan objection(World world) {
         String leaders = world.agents(SwarmSnapshot.MAX_AGE).stream()
-                .filter(other -> other.state() == SwarmState.HAS_LEADER)
+                .filter(AgentReport::seesLeader)
                 .map(AgentReport::agent)
                 .distinct()
                 .collect(Collectors.joining(", "));

@@ -65,14 +65,9 @@ record NodeFacts(
         LocalFacts local = LocalFacts.of(world);
         Copy copy = world.memory().copy();
         return new NodeFacts(
-                world.managers().stream()
-                        .filter(one -> one.id().equals(world.nodeId()))
-                        .findFirst()
-                        .orElse(null),
-                world.managers().stream()
-                        .filter(one -> !one.id().equals(world.nodeId()))
-                        .toList(),
-                otherAgent(world, report -> report.state() == SwarmState.HAS_LEADER),
+                world.ownManager().orElse(null),
+                Manager.without(world.managers(), world.nodeId()),
+                otherAgent(world, AgentReport::seesLeader),
                 // A manager may not have learned the epoch of another one's force. So the index counts too.
                 otherAgent(
                         world,
@@ -101,7 +96,7 @@ record NodeFacts(
     }
 
     private static String otherAgent(World world, Predicate<AgentReport> wanted) {
-        return world.engine().is(SwarmState.HAS_LEADER)
+        return world.hasLeader()
                 ? ""
                 : world.agents(SwarmSnapshot.MAX_AGE).stream()
                         .filter(wanted)

@@ -25,15 +25,14 @@ final class OnlyOneMasterHeals implements OverridableCondition {
     public @Nullable Plan objection(World world) {
 
         for (AgentReport other : world.agents(SwarmSnapshot.MAX_AGE)) {
-            if (other.mayHeal()
-                    && other.runsWithoutLeader()
-                    && goesFirst(other, world.memory().copy().version(), world.nodeId())) {
+            if (Healers.isHealer(other) && goesFirst(other, world.version(), world.nodeId())) {
                 return new Plan.Refuse(Reason.OTHER_MASTER, other.agent());
             }
         }
         for (Manager manager : world.membership().others()) {
             if (Evidence.answers(manager, world)
-                    && !Evidence.agentOf(manager, world)
+                    && !world.hosts()
+                            .of(manager)
                             .filter(host -> host.heard().isWithin(SwarmSnapshot.MAX_AGE, world.now())
                                     && Evidence.isAt(manager, host.report().nodeId(), world))
                             .isPresent()) {

@@ -15,8 +15,7 @@ final class ProbesAreFresh implements Condition {
 
     @Override
     public @Nullable Plan objection(World world) {
-        return Evidence.needs(world).stream()
-                        .allMatch(need -> world.answer(need.question()).isPresent())
+        return world.knows(Evidence.needs(world))
                 ? null
                 : new Plan.Wait(Reason.STALE_EVIDENCE, "the other managers were not asked yet", world.now());
     }

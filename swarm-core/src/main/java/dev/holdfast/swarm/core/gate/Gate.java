@@ -184,7 +184,7 @@ public record Gate(List<Check> checks) {
     private static @Nullable Plan quorum(Plan.Act wish, World world) {
         List<Action.Risk> risks = wish.action().risks();
         List<Manager> managers = world.managers();
-        if (!world.engine().is(SwarmState.HAS_LEADER)) {
+        if (!world.hasLeader()) {
             // Whether a node without a leader may force or leave is the whole matter of those two rules.
             boolean mayVote =
                     world.engine().is(SwarmState.ELECTING) || world.engine().is(SwarmState.NO_LEADER);
@@ -197,9 +197,7 @@ public record Gate(List<Check> checks) {
         }
         Quorum after;
         if (wish.action() == Action.DEMOTE) {
-            after = Quorum.reached(managers.stream()
-                    .filter(manager -> !manager.id().equals(wish.subject()))
-                    .toList());
+            after = Quorum.reached(Manager.without(managers, wish.subject()));
         } else if (risks.contains(Action.Risk.COSTS_A_VOTE) && managers.size() > 1 && !discardsFork(wish, world)) {
             after = Quorum.of(managers, manager -> manager.isReached() && keepsVoting(manager, wish, world));
         } else {
@@ -222,8 +220,7 @@ public record Gate(List<Check> checks) {
                 && world.agents(Hosts.PRESENT).stream()
                         .flatMap(
                                 heard -> isAnnounced(wish, world) ? justAsked(heard, world).stream() : Stream.of(heard))
-                        .anyMatch(report ->
-                                report.nodeId().equals(manager.id()) && report.state() == SwarmState.HAS_LEADER);
+                        .anyMatch(report -> report.nodeId().equals(manager.id()) && report.seesLeader());
     }
 
     private static Optional<AgentReport> justAsked(AgentReport heard, World world) {

@@ -14,9 +14,6 @@ import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
-import java.util.Set;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** What this agent tells the others each second. */
 public final class OwnReport {
@@ -61,9 +58,13 @@ public final class OwnReport {
                 seen == null ? "" : seen.nodeAddress(),
                 world.clusterId(),
                 fresh == null ? "" : fresh.leader().map(Manager::id).orElse(""),
-                world.memory().copy().version(),
+                world.version(),
                 Gate.onlyObserves(Action.FORCE, world),
-                fresh == null || fresh.state() == SwarmState.HAS_LEADER ? null : runningServices(world),
+                fresh == null || fresh.state() == SwarmState.HAS_LEADER
+                        ? null
+                        : world.value(new Question.Containers())
+                                .map(TaskContainer::runningServices)
+                                .orElse(null),
                 world.history().intent(world.now()),
                 world.following().report(),
                 world.value(new Question.Containers())
@@ -72,14 +73,5 @@ public final class OwnReport {
                 Obstacles.first(world),
                 world.memory().foreignForce(),
                 world.memory().absence().news(world));
-    }
-
-    private static @Nullable Set<String> runningServices(World world) {
-        return world.value(new Question.Containers())
-                .map(all -> all.stream()
-                        .filter(task -> !task.frozen())
-                        .map(TaskContainer::serviceId)
-                        .collect(Collectors.toSet()))
-                .orElse(null);
     }
 }

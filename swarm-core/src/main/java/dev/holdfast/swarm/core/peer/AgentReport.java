@@ -57,6 +57,10 @@ public record AgentReport(
         runningServices = runningServices == null || runningServices.size() > MAX_SERVICES ? null : runningServices;
     }
 
+    public boolean seesLeader() {
+        return state == SwarmState.HAS_LEADER;
+    }
+
     /** {@return whether its manager runs and has no leader, or can't tell for a moment} */
     public boolean runsWithoutLeader() {
         return state == SwarmState.NO_LEADER || state == SwarmState.ELECTING || state == SwarmState.STARTING;

@@ -38,6 +38,11 @@ public sealed interface Plan {
         return detail().isEmpty() ? reason().text() : reason().text() + " (" + detail() + ")";
     }
 
+    /** {@return the explanation, and the reason's name in brackets} */
+    default String withLabel() {
+        return explanation() + " [" + reasonLabel() + "]";
+    }
+
     /** {@return whether two plans are equal apart from their details} */
     default boolean sameAs(Plan other) {
         return getClass() == other.getClass() && reason() == other.reason();

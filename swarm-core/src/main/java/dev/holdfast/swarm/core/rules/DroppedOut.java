@@ -66,7 +66,7 @@ record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders,
     private static boolean hearsOfAnotherLeader(World world) {
         Engine engine = world.engine();
         return world.hosts().all().stream()
-                .anyMatch(host -> host.report().state() == SwarmState.HAS_LEADER
+                .anyMatch(host -> host.report().seesLeader()
                         && !(engine.is(SwarmState.HAS_LEADER)
                                 && !engine.lastLeaderId().isEmpty()
                                 && host.report().leaderId().equals(engine.lastLeaderId())));
@@ -103,7 +103,7 @@ record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders,
                 heeded.stream()
                         .findFirst()
                         .flatMap(speaker -> standing(speaker).map(status -> withCopy(speaker, status)))
-                        .orElseGet(() -> hasLeader() ? new Stays(Plan.allWell()) : notReady());
+                        .orElseGet(() -> world.hasLeader() ? new Stays(Plan.allWell()) : notReady());
         };
     }
 
@@ -148,11 +148,11 @@ record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders,
         if (status.kind() == NodeStatus.Kind.REACHABLE) {
             return new Stays(Plan.allWell());
         }
-        long ownEpoch = world.memory().copy().version().epoch();
+        long ownEpoch = world.version().epoch();
         long theirEpoch = speaker.lineage().epoch();
         if (theirEpoch > ownEpoch) {
             // Unreachable managers count too: they may return soon.
-            return hasLeader()
+            return world.hasLeader()
                             && seen.managers().size() > 1
                             && world.settings().managers().rejoin() != ManagersConfig.RejoinMode.FORCE
                     ? refuse(
@@ -160,7 +160,7 @@ record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders,
                             seen.managers().size() + " managers; a newer copy is there, " + source(speaker))
                     : new Outside(Reason.STALE_FORK, speaker.agent());
         }
-        if (!hasLeader()) {
+        if (!world.hasLeader()) {
             // With equal epochs there was no force, and a leader's majority has all that this copy has.
             return theirEpoch == ownEpoch
                             && seen.state() == SwarmState.NO_LEADER
@@ -186,10 +186,6 @@ record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders,
                 && (status.kind() == NodeStatus.Kind.LIMBO
                         || (status.kind() == NodeStatus.Kind.ABSENT && !status.demoted()))
                 && (leaders.isShared(other) || other.leaderId().compareTo(seen.nodeId()) < 0);
-    }
-
-    private boolean hasLeader() {
-        return seen.state() == SwarmState.HAS_LEADER;
     }
 
     private Verdict notReady() {

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Comparator;
@@ -16,9 +15,8 @@ import java.util.Optional;
  */
 record Leaders(List<AgentReport> all) {
     static Leaders of(World world, OwnNode own) {
-        return new Leaders(world.hosts().heardWithin(SwarmSnapshot.MAX_AGE, world.now()).stream()
-                .filter(report ->
-                        report.state() == SwarmState.HAS_LEADER && world.hosts().counts(report.agent()))
+        return new Leaders(world.heard(SwarmSnapshot.MAX_AGE).stream()
+                .filter(report -> report.seesLeader() && world.hosts().counts(report.agent()))
                 .filter(report -> own.cluster() != null && report.clusterId().equals(own.clusterId()))
                 .sorted(Comparator.comparingLong(
                                 (AgentReport report) -> -report.lineage().epoch())

@@ -76,11 +76,7 @@ final class ManagerCount implements Rule {
         return switch (world.answer(new Question.Services()).orElse(null)) {
             case null -> new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
             case ApiReply.Ok<Workload>(Workload workload) ->
-                sparingTasks(
-                        world,
-                        Placements.of(
-                                workload,
-                                world.engine().withLeader().orElseThrow().nodes()));
+                sparingTasks(world, Placements.of(workload, world.nodes()));
             case ApiReply<Workload> failure -> new Plan.Refuse(Reason.CALL_FAILED, "list the tasks; " + failure.text());
         };
     }
@@ -209,7 +205,7 @@ final class ManagerCount implements Rule {
 
     /** {@return the workers to promote, first those with an agent} */
     private static List<SwarmNode> candidates(World world, SwarmSnapshot seen, Set<String> spared) {
-        Set<String> withAgent = world.hosts().heardWithin(SwarmSnapshot.MAX_AGE, world.now()).stream()
+        Set<String> withAgent = world.heard(SwarmSnapshot.MAX_AGE).stream()
                 .map(AgentReport::nodeId)
                 .collect(Collectors.toSet());
         Set<String> passedOver = Stream.concat(

@@ -52,7 +52,7 @@ public final class OldEntries implements Rule {
         Set<String> leaving = Readmission.leaving(world);
         for (SwarmNode node : seen.nodes()) {
             Plan plan = leaving.contains(node.id()) ? beforeJoin(world, node) : afterJoin(world, seen, node);
-            if (plan instanceof Plan.Act act && world.history().overLimit(act.call(), world.now()) == null) {
+            if (plan instanceof Plan.Act act && !world.isOverLimit(act.call())) {
                 return act;
             }
             first = first instanceof Plan.Nothing ? plan : first;
@@ -63,11 +63,7 @@ public final class OldEntries implements Rule {
     /** {@return why a node that asks for a token must not leave yet, or the pins that must come first; null if it may} */
     public static @Nullable Plan harmOfLeaving(World world, String nodeId) {
         // A node that is down, or has left already, gains nothing by staying out.
-        if (world.engine()
-                .withLeader()
-                .flatMap(seen -> seen.node(nodeId))
-                .filter(SwarmNode::isReady)
-                .isEmpty()) {
+        if (world.node(nodeId).filter(SwarmNode::isReady).isEmpty()) {
             return null;
         }
         Workload workload = world.value(new Question.Services()).orElse(null);

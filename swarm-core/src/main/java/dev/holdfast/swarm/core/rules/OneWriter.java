@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.plan.Action;
@@ -44,7 +43,7 @@ final class OneWriter implements Rule {
             return Plan.allWell();
         }
         List<Plan.Act> wishes = new ArrayList<>();
-        for (SwarmNode node : nodes(world)) {
+        for (SwarmNode node : world.nodes()) {
             if (node.isHeld() && node.isReady()) {
                 if (stillWrites(node, workload, world)) {
                     wishes.addLast(new Plan.Act(new Call.Resume(node.id()), Reason.OLD_TASKS_RUN, node.hostname()));
@@ -59,12 +58,7 @@ final class OneWriter implements Rule {
                 wishes.addFirst(new Plan.Act(new Call.Pause(node.id()), Reason.OLD_TASKS_RUN, node.hostname()));
             }
         }
-        return wishes.isEmpty()
-                ? Plan.allWell()
-                : wishes.stream()
-                        .filter(wish -> world.history().overLimit(wish.call(), world.now()) == null)
-                        .findFirst()
-                        .orElse(wishes.getFirst());
+        return Rule.firstWithinLimit(wishes, world);
     }
 
     private static boolean wasGivenUpByForce(SwarmNode node, World world) {
@@ -85,7 +79,7 @@ final class OneWriter implements Rule {
         Set<String> unwanted = withData(workload);
         writers.forEach(task -> unwanted.remove(task.serviceId()));
         return !writers.stream().allMatch(SwarmTask::isWanted)
-                || world.hosts().heardWithin(Hosts.PRESENT, world.now()).stream()
+                || world.heard(Hosts.PRESENT).stream()
                         .anyMatch(report -> report.nodeId().equals(node.id())
                                 && report.runningServices() != null
                                 && !Collections.disjoint(report.runningServices(), unwanted));
@@ -108,13 +102,9 @@ final class OneWriter implements Rule {
                 .collect(Collectors.toCollection(HashSet::new));
     }
 
-    private static List<SwarmNode> nodes(World world) {
-        return world.engine().withLeader().map(SwarmSnapshot::nodes).orElse(List.of());
-    }
-
     @Override
     public List<Need> needs(World world) {
-        List<SwarmNode> nodes = nodes(world);
+        List<SwarmNode> nodes = world.nodes();
         return nodes.isEmpty()
                 ? List.of()
                 : List.of(new Need(

@@ -1,8 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.plan.Action;
@@ -42,7 +40,7 @@ final class Pin implements Rule {
 
     @Override
     public Plan decide(World world) {
-        if (!world.engine().is(SwarmState.HAS_LEADER)) {
+        if (!world.hasLeader()) {
             return Plan.allWell();
         }
         Plan first = DataCheck.pin(cannotWait(world));
@@ -67,7 +65,7 @@ final class Pin implements Rule {
 
     @Override
     public List<Need> needs(World world) {
-        if (!world.engine().is(SwarmState.HAS_LEADER) || !cannotWait(world).isEmpty()) {
+        if (!world.hasLeader() || !cannotWait(world).isEmpty()) {
             return List.of();
         }
         boolean urgent = world.value(new Question.Services()).isEmpty()
@@ -94,11 +92,7 @@ final class Pin implements Rule {
                 || !(force.call() instanceof Call.Force call)) {
             return List.of();
         }
-        String host = world.engine()
-                .withLeader()
-                .flatMap(SwarmSnapshot::self)
-                .map(SwarmNode::hostname)
-                .orElse("");
+        String host = world.node(world.nodeId()).map(SwarmNode::hostname).orElse("");
         return call.pins().stream().filter(tie -> tie.host().equals(host)).toList();
     }
 

@@ -14,8 +14,6 @@ import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -51,11 +49,7 @@ final class Reconnect implements Rule {
                 wishes.add(new Plan.Act(call, Reason.CONNECTION_STALLED, manager.hostname()));
             }
         }
-        return wishes.isEmpty()
-                ? Plan.allWell()
-                : Collections.min(
-                        wishes,
-                        Comparator.comparing(act -> world.history().overLimit(act.call(), world.now()) != null));
+        return Rule.firstWithinLimit(wishes, world);
     }
 
     @Override
@@ -87,8 +81,8 @@ final class Reconnect implements Rule {
      */
     private static boolean isLeftOutToo(Manager manager, World world) {
         List<AgentReport> reports = world.agents(SwarmSnapshot.MAX_AGE);
-        return !world.engine().is(SwarmState.HAS_LEADER)
-                && reports.stream().anyMatch(report -> report.state() == SwarmState.HAS_LEADER)
+        return !world.hasLeader()
+                && reports.stream().anyMatch(AgentReport::seesLeader)
                 && reports.stream()
                         .anyMatch(report -> report.nodeId().equals(manager.id()) && report.runsWithoutLeader());
     }

@@ -88,7 +88,7 @@ final class Rejoin implements Rule {
         if (seen == null) {
             return new Plan.Nothing(Reason.FIRST_LOOK, "");
         }
-        if (needs(world).stream().anyMatch(need -> world.answer(need.question()).isEmpty())) {
+        if (!world.knows(needs(world))) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
         }
         Rejoining begun = Rejoining.of(world);
@@ -203,9 +203,7 @@ final class Rejoin implements Rule {
                 ? List.of()
                 : Stream.concat(
                                 leaders.stream().map(report -> Endpoint.parse(report.nodeAddress(), own.port())),
-                                world.managers().stream()
-                                        .filter(manager -> !manager.id().equals(own.id()))
-                                        .map(Manager::endpoint))
+                                Manager.endpoints(Manager.without(world.managers(), own.id())))
                         .filter(Objects::nonNull)
                         .distinct()
                         .toList();

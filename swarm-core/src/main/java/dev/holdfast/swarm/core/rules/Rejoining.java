@@ -12,7 +12,6 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -101,7 +100,7 @@ record Rejoining(World world, History.Entry left, Call.Leave leave, History step
                     Reason.PEER_CHANNEL_MISSING, "this node has left its swarm and can't ask for a join token");
         }
         // Its successor would start beside it, on the same volume.
-        Optional<TaskContainer> old = world.value(new Question.Containers()).orElse(List.of()).stream()
+        Optional<TaskContainer> old = world.containers().stream()
                 .filter(task -> task.nodeId().equals(leave.former().id()))
                 .findFirst();
         if (old.isPresent()) {

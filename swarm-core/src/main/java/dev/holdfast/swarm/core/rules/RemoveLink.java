@@ -37,7 +37,7 @@ final class RemoveLink implements Rule {
                         .to(new Question.LinkDown(link.index()))
                         .filter(down -> down.value() && down.heldFor(STALE_AFTER))
                         .isPresent())
-                .min(Comparator.comparing(link -> world.history().overLimit(link, world.now()) != null))
+                .min(Comparator.comparing(world::isOverLimit))
                 .<Plan>map(link -> new Plan.Act(link, Reason.STALE_VXLAN, link.subject()))
                 .orElse(Plan.allWell());
     }

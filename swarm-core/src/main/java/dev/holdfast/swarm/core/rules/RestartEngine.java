@@ -100,7 +100,7 @@ final class RestartEngine implements Rule {
         Plan wish = wish(world, after);
         boolean early = after.lasts(world.now());
         List<Question<?>> questions = new ArrayList<>(wish instanceof Plan.Act ? COSTS : List.of());
-        if (world.engine().is(SwarmState.HAS_LEADER) && (early || wish instanceof Plan.Act)) {
+        if (world.hasLeader() && (early || wish instanceof Plan.Act)) {
             questions.addAll(List.of(new Question.Listens(), new Question.Networks()));
         }
         if (wish instanceof Plan.Act act && !isWithForce(act)) {

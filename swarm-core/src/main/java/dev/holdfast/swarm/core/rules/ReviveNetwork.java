@@ -51,9 +51,7 @@ final class ReviveNetwork implements Rule {
             return new Plan.Wait(
                     Reason.STALE_EVIDENCE, "port " + Endpoint.GOSSIP_PORT + " may still open", world.now());
         }
-        List<Manager> others = force.managers().stream()
-                .filter(manager -> !manager.id().equals(world.nodeId()))
-                .toList();
+        List<Manager> others = Manager.without(force.managers(), world.nodeId());
         return others.isEmpty()
                 ? new Plan.Refuse(Reason.MANAGERS_UNKNOWN, "a node that stays stopped could not be started again")
                 : new Plan.Act(

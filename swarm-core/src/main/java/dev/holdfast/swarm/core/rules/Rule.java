@@ -5,6 +5,8 @@ import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -30,5 +32,12 @@ public interface Rule {
     /** {@return the question for other hosts' objection} They may act on it, so it is asked only while the gate has none of its own. */
     default Optional<Question<Optional<Plan>>> consent(Plan.Act wish, World world) {
         return Optional.empty();
+    }
+
+    /** {@return the first wish that its limit allows, else the first} One subject must not hold up the others. */
+    static Plan firstWithinLimit(List<Plan.Act> wishes, World world) {
+        return wishes.isEmpty()
+                ? Plan.allWell()
+                : Collections.min(wishes, Comparator.comparing(wish -> world.isOverLimit(wish.call())));
     }
 }

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -18,7 +19,6 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Repeats the force for a node that {@link ReviveNetwork} has stopped and not started again. Its state is still on disk. */
@@ -38,7 +38,7 @@ final class StartNode implements Rule {
         if (revival == null) {
             return Plan.allWell();
         }
-        if (needs(world).stream().anyMatch(need -> world.answer(need.question()).isEmpty())) {
+        if (!world.knows(needs(world))) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
         }
         // If the data is gone, a force would make an empty Swarm.
@@ -53,8 +53,8 @@ final class StartNode implements Rule {
         if (without.holds()) {
             return new Plan.Refuse(Reason.QUORUM_WITHOUT_US, without.text());
         }
-        return world.hosts().heardWithin(SwarmSnapshot.MAX_AGE, world.now()).stream()
-                .filter(report -> report.state() == SwarmState.HAS_LEADER)
+        return world.heard(SwarmSnapshot.MAX_AGE).stream()
+                .filter(AgentReport::seesLeader)
                 .filter(report -> world.isSameCluster(report)
                         || others.stream().map(Manager::id).anyMatch(report.nodeId()::equals))
                 .findFirst()
@@ -69,9 +69,7 @@ final class StartNode implements Rule {
             return List.of();
         }
         List<Need> needs = new ArrayList<>(List.of(new Need(new Question.LogEnd(), EVERY)));
-        revival.others().stream()
-                .map(Manager::endpoint)
-                .filter(Objects::nonNull)
+        Manager.endpoints(revival.others())
                 .forEach(endpoint -> needs.add(new Need(new Question.Connect(endpoint), EVERY)));
         return List.copyOf(needs);
     }

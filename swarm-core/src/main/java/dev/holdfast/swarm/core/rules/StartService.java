@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataCheck;
@@ -30,10 +29,7 @@ final class StartService implements Rule {
 
     @Override
     public Plan decide(World world) {
-        Workload all = world.engine()
-                .withLeader()
-                .flatMap(_ -> world.value(new Question.Services()))
-                .orElse(null);
+        Workload all = world.workload().orElse(null);
         Map<SwarmTask, History.Entry> left = all == null ? Map.of() : StoppedTasks.left(world, all.tasks());
         if (all == null || left.isEmpty()) {
             return Plan.allWell();
@@ -50,15 +46,15 @@ final class StartService implements Rule {
                 .map(service ->
                         new Plan.Act(new Call.StartService(service.id()), Reason.STOPPED_BY_FORCE, service.name()))
                 // One that the gate refuses must not hold up the others.
-                .min(Comparator.comparing(act -> world.history().overLimit(act.call(), world.now()) != null
-                        || DataCheck.of(act, world) instanceof Plan.Refuse))
+                .min(Comparator.comparing(
+                        act -> world.isOverLimit(act.call()) || DataCheck.of(act, world) instanceof Plan.Refuse))
                 .map(Plan.class::cast)
                 .orElse(Plan.allWell());
     }
 
     @Override
     public List<Need> needs(World world) {
-        return world.engine().is(SwarmState.HAS_LEADER)
+        return world.hasLeader()
                 ? List.of(new Need(new Question.Services(), Aftermath.isOver(world) ? SELDOM : SOON))
                 : List.of();
     }

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
@@ -84,17 +83,15 @@ final class Unpin implements Rule {
                         .anyMatch(wish -> DataCheck.movesTasks(wish.value().action()));
         return world.history().entries().stream()
                 .anyMatch(entry -> entry.wasMade()
-                        && (entry.act().action() == Action.PIN
-                                || entry.act().action() == Action.UNPIN
-                                || DataCheck.movesTasks(entry.act().action()))
+                        && (entry.action() == Action.PIN
+                                || entry.action() == Action.UNPIN
+                                || DataCheck.movesTasks(entry.action()))
                         && entry.ended().isWithin(wanted ? KEPT_FOR_ACTION : SETTLE, world.now()));
     }
 
     @Override
     public List<Need> needs(World world) {
-        return world.engine().is(SwarmState.HAS_LEADER)
-                ? List.of(new Need(new Question.Services(), OWN_PIN))
-                : List.of();
+        return world.hasLeader() ? List.of(new Need(new Question.Services(), OWN_PIN)) : List.of();
     }
 
     @Override

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.rules;
 
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.Evidence;
 import dev.holdfast.swarm.core.services.CheckSchedule;
 import dev.holdfast.swarm.core.time.Moment;
@@ -42,7 +41,7 @@ public final class Watch {
         if (!world.nodeId().isEmpty()) {
             needs.add(new Need(new Question.Containers(), containersInterval(world)));
         }
-        if (world.engine().is(SwarmState.HAS_LEADER)) {
+        if (world.hasLeader()) {
             needs.add(new Need(new Question.Services(), SERVICES));
         }
         needs.addAll(CheckSchedule.needs(world));

@@ -106,7 +106,7 @@ public record ServiceHealth(
                                     + " So a service that a force stops is not started again; lower --task-history-limit, and restart the agent"));
         }
         // The kernel still accepts connections and answers pings for a paused container.
-        for (TaskContainer task : world.value(new Question.Containers()).orElse(List.of())) {
+        for (TaskContainer task : world.containers()) {
             if (task.paused() && !task.frozen()) {
                 String text = "a task of %s is paused; docker unpause %.12s resumes it"
                         .formatted(task.service(), task.container());

@@ -4,7 +4,6 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.Comparator;
@@ -32,9 +31,7 @@ public final class StoppedTasks {
 
     /** {@return the ids of the tasks on this host, for a call that stops them} */
     public static Set<String> here(World world) {
-        return world.value(new Question.Containers()).orElse(List.of()).stream()
-                .map(TaskContainer::taskId)
-                .collect(Collectors.toCollection(TreeSet::new));
+        return world.containers().stream().map(TaskContainer::taskId).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** {@return the tasks that were stopped and not replaced, each with the call that did it} */

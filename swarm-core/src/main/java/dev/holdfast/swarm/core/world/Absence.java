@@ -54,8 +54,7 @@ public record Absence(
 
     /** {@return the question that keeps and compares the specs} A quorum of one or two can lose nobody. */
     public List<Need> needs(World world) {
-        if (!world.engine().is(SwarmState.HAS_LEADER)
-                || (world.managers().size() < 3 && lost.isEmpty() && noticed.equals(Instant.EPOCH))) {
+        if (!world.hasLeader() || (world.managers().size() < 3 && lost.isEmpty() && noticed.equals(Instant.EPOCH))) {
             return List.of();
         }
         boolean quiet =
@@ -170,7 +169,7 @@ public record Absence(
     private static long highestEpoch(World world) {
         return world.hosts().all().stream()
                 .mapToLong(host -> host.report().lineage().epoch())
-                .reduce(world.memory().copy().version().epoch(), Math::max);
+                .reduce(world.version().epoch(), Math::max);
     }
 
     /** {@return the cluster's last force, if one of these made it while it was lost} The epoch tells an agent that started after it. */

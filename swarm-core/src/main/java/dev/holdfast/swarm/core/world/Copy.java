@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.time.Timed;
@@ -88,19 +87,18 @@ public record Copy(String nodeId, String clusterId, StateVersion version, long l
         SwarmSnapshot seen = poll.value().snapshot();
         Manager leader = seen.leader().orElse(null);
         if (leader == null
-                || leader.endpoint() == null
                 || seen.self()
                         .map(SwarmNode::manager)
                         .filter(Manager::isReached)
                         .isEmpty()) {
             return 0;
         }
-        return hosts.named(hosts.agentAt(leader.endpoint()))
+        return hosts.of(leader)
                 .filter(host -> !poll.asked().isBefore(host.heard()))
                 .map(Hosts.Host::report)
                 .filter(report -> report.nodeId().equals(leader.id())
                         && report.clusterId().equals(cluster)
-                        && report.state() == SwarmState.HAS_LEADER)
+                        && report.seesLeader())
                 .map(report -> report.lineage().epoch())
                 .filter(epoch -> epoch <= PeerRequest.Promise.MAX_EPOCH)
                 .orElse(0L);

@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
@@ -64,9 +63,9 @@ final class ForeignForces {
 
     private static boolean mayBeOwn(World world) {
         return world.timers().votes().promises().epochOf(world.nodeId())
-                        > world.memory().copy().version().epoch()
+                        > world.version().epoch()
                 || world.history().entries().stream()
-                        .anyMatch(entry -> entry.act().action() == Action.FORCE
+                        .anyMatch(entry -> entry.action() == Action.FORCE
                                 && entry.result() != Result.CANCELLED
                                 && entry.ended().isWithin(FORCE_SHOWS_WITHIN, world.now()));
     }
@@ -78,11 +77,9 @@ final class ForeignForces {
                 && waiting.cutOffSince() == null
                 && waiting.newerCopy() == null
                 && world.timers().votes().promises().holder() == null
-                && seen.index() >= world.memory().copy().version().index()
+                && seen.index() >= world.version().index()
                 && world.agents(SwarmSnapshot.MAX_AGE).stream()
-                        .noneMatch(other -> other.state() == SwarmState.HAS_LEADER
-                                || other.lineage()
-                                                .compareTo(world.memory().copy().version())
-                                        > 0);
+                        .noneMatch(
+                                other -> other.seesLeader() || other.lineage().compareTo(world.version()) > 0);
     }
 }

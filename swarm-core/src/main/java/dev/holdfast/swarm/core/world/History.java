@@ -52,6 +52,10 @@ public record History(List<Entry> entries) {
             return new Entry(id, act, begun, now, how, text);
         }
 
+        public Action action() {
+            return act.action();
+        }
+
         public Call call() {
             return act.call();
         }
@@ -67,7 +71,7 @@ public record History(List<Entry> entries) {
         List<Entry> kept = new ArrayList<>(List.of(latest));
         int same = 0;
         for (Entry entry : entries.reversed()) {
-            if (entry.act().action() != latest.act().action()
+            if (entry.action() != latest.action()
                     || (entry.id() != latest.id()
                             && entry.wasMade()
                             && (++same < KEPT || entry.ended().isWithin(HOUR, latest.ended())))) {
@@ -80,14 +84,14 @@ public record History(List<Entry> entries) {
     /** {@return the calls of that action that {@linkplain Entry#wasMade were made}, oldest first} */
     public List<Entry> of(Action action) {
         return entries.stream()
-                .filter(entry -> entry.wasMade() && entry.act().action() == action)
+                .filter(entry -> entry.wasMade() && entry.action() == action)
                 .toList();
     }
 
     /** {@return the last of {@link #of}} */
     public Optional<Entry> last(Action action) {
         for (Entry entry : entries.reversed()) {
-            if (entry.wasMade() && entry.act().action() == action) {
+            if (entry.wasMade() && entry.action() == action) {
                 return Optional.of(entry);
             }
         }
@@ -116,14 +120,14 @@ public record History(List<Entry> entries) {
         for (Entry entry : entries.reversed()) {
             boolean lasts = entry.result() == Result.RUNNING
                     || (entry.wasMade() && entry.ended().isWithin(SETTLE, now));
-            if (lasts && entry.act().action().scope() == Action.Scope.CLUSTER) {
-                return entry.act().action();
+            if (lasts && entry.action().scope() == Action.Scope.CLUSTER) {
+                return entry.action();
             }
         }
         return null;
     }
 
-    /** {@return why its {@link Action.Limit} forbids a call now; null if it does not} A rule with several subjects can pick one by this. */
+    /** {@return why its {@link Action.Limit} forbids a call now; null if it does not} */
     public @Nullable Plan overLimit(Call call, Moment now) {
         Action.Limit limit = call.action().limit();
         List<Entry> same = entries.reversed().stream()

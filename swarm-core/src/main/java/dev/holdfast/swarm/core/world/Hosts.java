@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Moment;
@@ -114,6 +115,11 @@ public record Hosts(
 
     public Optional<Host> named(String agent) {
         return all.stream().filter(host -> host.name().equals(agent)).findFirst();
+    }
+
+    /** {@return the agent at a manager's address} */
+    public Optional<Host> of(Manager manager) {
+        return Optional.ofNullable(manager.endpoint()).map(this::agentAt).flatMap(this::named);
     }
 
     public boolean counts(String agent) {

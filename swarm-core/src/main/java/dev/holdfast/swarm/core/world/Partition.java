@@ -170,10 +170,7 @@ public record Partition(
     /** By the last leader's list, because the engine may be down or starting during a split. */
     private static List<Endpoint> others(World world) {
         KnownManagers known = world.memory().known();
-        return known.managers().stream()
-                .filter(manager -> !manager.id().equals(known.nodeId()))
-                .map(Manager::endpoint)
-                .filter(Objects::nonNull)
+        return Manager.endpoints(Manager.without(known.managers(), known.nodeId()))
                 .toList();
     }
 

@@ -47,7 +47,14 @@ public sealed interface Question<T> {
 
     /** {@return whether such an event may change the answer} */
     default boolean dependsOn(Change change) {
-        return false;
+        return switch (this) {
+            case Services _ -> true;
+            case Poll _ -> change == Change.ENGINE || change == Change.NODE;
+            case Containers _, Claimants _ -> change == Change.ENGINE || change == Change.CONTAINER;
+            case Local _, Standalone _, LinksDown _ -> change == Change.ENGINE;
+            case Dropped _ -> change == Change.SERVICE || change == Change.NODE;
+            default -> false;
+        };
     }
 
     /** A question in a hash table. Without the class they would collide: every record without components has the hash code 0. */
@@ -58,12 +65,7 @@ public sealed interface Question<T> {
     }
 
     /** The engine's part in the Swarm. */
-    record Poll() implements Question<Engine.Reading> {
-        @Override
-        public boolean dependsOn(Change change) {
-            return change == Change.ENGINE || change == Change.NODE;
-        }
-    }
+    record Poll() implements Question<Engine.Reading> {}
 
     /** Whether the journal can be read and written. */
     record Disk() implements Question<Storage> {}
@@ -78,30 +80,15 @@ public sealed interface Question<T> {
     record Addresses() implements Question<Set<InetAddress>> {}
 
     /** The running containers of services on this host, frozen ones too. Needs no leader. */
-    record Containers() implements Question<ApiReply<List<TaskContainer>>> {
-        @Override
-        public boolean dependsOn(Change change) {
-            return change == Change.ENGINE || change == Change.CONTAINER;
-        }
-    }
+    record Containers() implements Question<ApiReply<List<TaskContainer>>> {}
 
     /** The services and their tasks. Needs a leader. */
-    record Services() implements Question<ApiReply<Workload>> {
-        @Override
-        public boolean dependsOn(Change change) {
-            return true;
-        }
-    }
+    record Services() implements Question<ApiReply<Workload>> {}
 
     // ---- before a force
 
     /** What this host knows of its node without asking the engine. */
-    record Local() implements Question<LocalFacts> {
-        @Override
-        public boolean dependsOn(Change change) {
-            return change == Change.ENGINE;
-        }
-    }
+    record Local() implements Question<LocalFacts> {}
 
     /** Whether this host or another agent reaches a manager. */
     record Probe(Endpoint manager) implements Question<Sightings.Probe> {}
@@ -130,12 +117,7 @@ public sealed interface Question<T> {
     }
 
     /** The containers outside of services, running or not. */
-    record Standalone() implements Question<ApiReply<List<StandaloneContainer>>> {
-        @Override
-        public boolean dependsOn(Change change) {
-            return change == Change.ENGINE;
-        }
-    }
+    record Standalone() implements Question<ApiReply<List<StandaloneContainer>>> {}
 
     /** What a restart of the engine could break. */
     record RestartHarms() implements Question<ApiReply<List<RestartHarm>>> {}
@@ -150,12 +132,7 @@ public sealed interface Question<T> {
     record Stalled() implements Question<Set<Endpoint>> {}
 
     /** The names of this host's links that are down, by index. */
-    record LinksDown() implements Question<Map<Integer, String>> {
-        @Override
-        public boolean dependsOn(Change change) {
-            return change == Change.ENGINE;
-        }
-    }
+    record LinksDown() implements Question<Map<Integer, String>> {}
 
     /** Whether one of them still is. */
     record LinkDown(int index) implements Question<Boolean> {}
@@ -173,12 +150,7 @@ public sealed interface Question<T> {
      * @param open false once that is dealt with
      */
     record Dropped(String clusterId, List<String> lost, Instant noticed, boolean open)
-            implements Question<ApiReply<List<DroppedChange>>> {
-        @Override
-        public boolean dependsOn(Change change) {
-            return change == Change.SERVICE || change == Change.NODE;
-        }
-    }
+            implements Question<ApiReply<List<DroppedChange>>> {}
 
     /** What people have made in the Swarm. Needs a leader. */
     record Inventory() implements Question<ApiReply<SwarmObjects>> {}
@@ -205,12 +177,7 @@ public sealed interface Question<T> {
     // ---- addresses of services
 
     /** The containers on this host that want an address. Needs no Swarm. */
-    record Claimants() implements Question<ApiReply<List<Claimant>>> {
-        @Override
-        public boolean dependsOn(Change change) {
-            return change == Change.ENGINE || change == Change.CONTAINER;
-        }
-    }
+    record Claimants() implements Question<ApiReply<List<Claimant>>> {}
 
     /** Which TCP ports of other hosts accept a connection from this one. */
     record OpenPorts(List<Target> hosts) implements Question<List<Serving.Sighting>> {

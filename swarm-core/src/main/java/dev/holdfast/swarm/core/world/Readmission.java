@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.time.Timed;
@@ -41,7 +40,7 @@ public final class Readmission {
         if (!world.hosts().counts(agent)) {
             return Optional.of(agent + " is not among the configured agents");
         }
-        return node(world, request.formerNodeId())
+        return world.node(request.formerNodeId())
                 .map(node -> Endpoint.parse(node.hostAddress(), Endpoint.SWARM_PORT))
                 .map(world.hosts()::agentAt)
                 .filter(owner -> !owner.isEmpty() && !owner.equals(agent))
@@ -50,8 +49,8 @@ public final class Readmission {
 
     /** {@return whether a node was listed once, and is no manager that the leader reaches} */
     public static boolean mayReturn(World world, String nodeId) {
-        return world.engine().is(SwarmState.HAS_LEADER)
-                && (node(world, nodeId).isPresent()
+        return world.hasLeader()
+                && (world.node(nodeId).isPresent()
                         || world.memory().roles().listed().containsKey(nodeId))
                 && standing(world, nodeId).kind() != NodeStatus.Kind.REACHABLE;
     }
@@ -59,7 +58,7 @@ public final class Readmission {
     /** {@return what the leader says of a node} */
     public static NodeStatus standing(World world, String nodeId) {
         Roles roles = world.memory().roles();
-        SwarmNode node = node(world, nodeId).orElse(null);
+        SwarmNode node = world.node(nodeId).orElse(null);
         if (node == null) {
             return new NodeStatus(NodeStatus.Kind.ABSENT, roles.listed().get(nodeId) == Roles.Listed.WORKER);
         }
@@ -75,11 +74,7 @@ public final class Readmission {
     /** {@return whether the former entry must leave raft before the join} If the newcomer failed at once, there must still be a quorum. */
     public static boolean isInTheWay(World world, String nodeId) {
         return !standing(world, nodeId).demoted()
-                && node(world, nodeId).map(SwarmNode::manager).isPresent()
+                && world.node(nodeId).map(SwarmNode::manager).isPresent()
                 && !Quorum.reached(world.managers()).plus(false).holds();
-    }
-
-    private static Optional<SwarmNode> node(World world, String id) {
-        return world.engine().withLeader().flatMap(seen -> seen.node(id));
     }
 }

@@ -34,7 +34,7 @@ public record Rehearsal(World real, Loss loss, World world) {
     /** {@return the rehearsal at a later time, with the reports and the poll of that time} */
     public Rehearsal at(Moment now) {
         Hosts hosts = real.hosts();
-        List<Hosts.Host> left = hosts.heardWithin(Hosts.PRESENT, real.now()).stream()
+        List<Hosts.Host> left = real.heard(Hosts.PRESENT).stream()
                 .filter(report -> !loss.agents().contains(report.agent()))
                 .map(report -> Hosts.Host.of(leaderless(report), now))
                 .toList();

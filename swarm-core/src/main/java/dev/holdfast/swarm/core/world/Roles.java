@@ -40,8 +40,7 @@ public record Roles(OwnNode own, Map<String, Listed> listed) {
             while (next.size() > MAX_NODES) {
                 next.pollFirstEntry();
             }
-            return new Roles(
-                    own.after(seen, world.memory().copy().version().epoch()), Collections.unmodifiableMap(next));
+            return new Roles(own.after(seen, world.version().epoch()), Collections.unmodifiableMap(next));
         }
         boolean demoted = seen.state() == SwarmState.WORKER
                 && answer.question() instanceof Question.Ask(String _, PeerRequest.Standing(String nodeId))

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Reach;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.time.Moment;
 import java.net.InetAddress;
@@ -90,8 +89,8 @@ public record Sightings(
         if (seen instanceof Observation.Planned planned && !managers.isEmpty()) {
             Map<Endpoint, Sighting> next = new HashMap<>(managers);
             next.keySet()
-                    .removeIf(manager -> world.engine().is(SwarmState.HAS_LEADER)
-                            || !planned.needed().contains(new Question.Probe(manager).key()));
+                    .removeIf(manager ->
+                            world.hasLeader() || !planned.needed().contains(new Question.Probe(manager).key()));
             return new Sightings(Collections.unmodifiableMap(next), proven, cut, heardDeafRouter);
         }
         if (seen instanceof Observation.Answered<?> answer) {
@@ -112,7 +111,7 @@ public record Sightings(
 
     private Sightings probed(Endpoint manager, Probe probe, Moment at, World world) {
         Route detour = probe.detour();
-        if (world.engine().is(SwarmState.HAS_LEADER)) {
+        if (world.hasLeader()) {
             return detour == null || probe.direct() != Reach.ANSWERS
                     ? this
                     : new Sightings(

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Moment;
 import java.util.HashMap;
@@ -24,7 +23,7 @@ public record SignsOfLife(Map<String, Moment> last) {
     }
 
     SignsOfLife after(Observation seen, World world) {
-        if (world.engine().is(SwarmState.HAS_LEADER)) {
+        if (world.hasLeader()) {
             return NONE;
         }
         return seen.answerTo(new Question.LivingNodes())
@@ -36,7 +35,7 @@ public record SignsOfLife(Map<String, Moment> last) {
         Map<String, Moment> next = new HashMap<>(last);
         next.keySet().removeIf(id -> !has(id, world));
         nodes.forEach(id -> next.put(id, world.now()));
-        for (AgentReport report : world.hosts().heardWithin(Hosts.PRESENT, world.now())) {
+        for (AgentReport report : world.heard(Hosts.PRESENT)) {
             if (report.runningServices() != null) {
                 report.runningServices().forEach(id -> next.put(id, world.now()));
             }

@@ -166,9 +166,7 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
         Placements placements = Placements.of(workload, seen.nodes());
         Map<String, Set<String>> eligible = placements.eligibleNodes();
         Map<String, Set<String>> unnamed = unnamedVolumes(world);
-        Set<String> here = world.value(new Question.Containers()).orElse(List.of()).stream()
-                .map(TaskContainer::serviceId)
-                .collect(Collectors.toSet());
+        Set<String> here = TaskContainer.services(world.containers().stream());
         Map<String, Service> known = new HashMap<>();
         services.forEach(service -> known.put(service.spec().id(), service));
         var tasksOf = SwarmTask.byService(workload.tasks());
@@ -205,7 +203,7 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
     /** {@return the ids of the services with an unnamed volume, for each node of which that is known} */
     private Map<String, Set<String>> unnamedVolumes(World world) {
         Map<String, Set<String>> byNode = new HashMap<>();
-        for (AgentReport report : world.hosts().heardWithin(Hosts.PRESENT, world.now())) {
+        for (AgentReport report : world.heard(Hosts.PRESENT)) {
             if (report.unnamedVolumes() != null) {
                 byNode.put(report.nodeId(), report.unnamedVolumes());
             }

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.time.Moment;
@@ -39,9 +38,7 @@ public record Votes(Promises promises, @Nullable Denial denial) {
             case Observation.Promised(Promises next) -> new Votes(next, denial);
             case Observation.Voted voted -> new Votes(promises, voted.denial());
             default ->
-                denial != null
-                                && (world.engine().is(SwarmState.HAS_LEADER)
-                                        || world.settings().heal().mode() != HealMode.QUORUM)
+                denial != null && (world.hasLeader() || world.settings().heal().mode() != HealMode.QUORUM)
                         ? new Votes(promises, null)
                         : this;
         };

@@ -101,8 +101,7 @@ public record Waiting(
         }
         // An agent that sees a leader may stop while that leader lives on. But at first it may only be late.
         boolean leaderElsewhere = !world.engine().leaderSeen().isWithin(SAME_LOSS, world.now())
-                && world.agents(SwarmSnapshot.MAX_AGE).stream()
-                        .anyMatch(report -> report.state() == SwarmState.HAS_LEADER);
+                && world.agents(SwarmSnapshot.MAX_AGE).stream().anyMatch(AgentReport::seesLeader);
         return new Waiting(
                 leaderElsewhere ? world.now() : since,
                 hadLeader,
@@ -130,10 +129,10 @@ public record Waiting(
 
     private static Optional<Sign> sign(World world) {
         Stream<Sign> healers = world.hosts().all().stream()
-                .filter(host -> host.report().lineage().epoch()
-                                > world.memory().copy().version().epoch()
-                        && isOfAnotherCopy(host, world.engine())
-                        && world.isSameCluster(host.report()))
+                .filter(host ->
+                        host.report().lineage().epoch() > world.version().epoch()
+                                && isOfAnotherCopy(host, world.engine())
+                                && world.isSameCluster(host.report()))
                 .map(host -> new Sign(host.name(), true));
         Stream<Sign> followers = world.agents(SwarmSnapshot.MAX_AGE).stream()
                 .filter(report -> hasNoCopy(report)

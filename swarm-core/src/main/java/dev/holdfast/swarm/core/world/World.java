@@ -4,10 +4,15 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.RaftMembership;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.Loss;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import java.time.Duration;
@@ -81,6 +86,45 @@ public record World(
         return answer(question).orElse(null) instanceof ApiReply.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
     }
 
+    /** {@return whether each has an answer, of any age} */
+    public boolean knows(List<Need> needs) {
+        return needs.stream().allMatch(need -> answer(need.question()).isPresent());
+    }
+
+    public boolean hasLeader() {
+        return engine.is(SwarmState.HAS_LEADER);
+    }
+
+    /** {@return the leader's list; empty without a leader} */
+    public List<SwarmNode> nodes() {
+        return engine.withLeader().map(SwarmSnapshot::nodes).orElse(List.of());
+    }
+
+    /** {@return one of {@link #nodes}} */
+    public Optional<SwarmNode> node(String id) {
+        return engine.withLeader().flatMap(seen -> seen.node(id));
+    }
+
+    /** {@return the services and their tasks, while there is a leader that has listed them} */
+    public Optional<Workload> workload() {
+        return hasLeader() ? value(new Question.Services()) : Optional.empty();
+    }
+
+    /** {@return this host's containers of services; none also if the engine has not listed them} */
+    public List<TaskContainer> containers() {
+        return value(new Question.Containers()).orElse(List.of());
+    }
+
+    /** {@return how new this node's copy of the cluster is} */
+    public StateVersion version() {
+        return memory.copy().version();
+    }
+
+    /** {@return whether the gate would hold that call back for its limit} A rule with several subjects picks one by this. */
+    public boolean isOverLimit(Call call) {
+        return history.overLimit(call, now) != null;
+    }
+
     /** {@return this node's id; the last known one while the engine is down or broken; empty if there is none} */
     public String nodeId() {
         SwarmSnapshot seen = engine.snapshot();
@@ -110,6 +154,11 @@ public record World(
         return seen != null && (seen.state() == SwarmState.HAS_LEADER || known.isEmpty()) ? seen.managers() : known;
     }
 
+    /** {@return this node among {@link #managers}} */
+    public Optional<Manager> ownManager() {
+        return managers().stream().filter(one -> one.id().equals(nodeId())).findFirst();
+    }
+
     /** {@return the other managers, by both sources} */
     public RaftMembership membership() {
         SwarmSnapshot seen = engine.snapshot();
@@ -126,9 +175,14 @@ public record World(
                         .anyMatch(manager -> manager.id().equals(report.nodeId()));
     }
 
+    /** {@return the reports that are younger than {@code age}, also of agents outside of this cluster} */
+    public List<AgentReport> heard(Duration age) {
+        return hosts.heardWithin(age, now);
+    }
+
     /** {@return the reports of this cluster's agents that are younger than {@code age}} */
     public List<AgentReport> agents(Duration age) {
-        return hosts.heardWithin(age, now).stream().filter(this::isSameCluster).toList();
+        return heard(age).stream().filter(this::isSameCluster).toList();
     }
 
     /** {@return this world as it would go on if that were lost now, and the quorum with it} */
