@@ -42,7 +42,7 @@ class OperatorTest {
             {"state": "HAS_LEADER", "detail": "2 managers", "wouldForce": false, "advertise": null,
              "reason": "has-leader", "explanation": "the swarm has a leader", "managers": [], "overruled": []}""";
     private static final String HEALED = """
-            {"result": "success", "detail": "the engine answered m1", "reason": "quorum-lost", "explanation": ""}""";
+            {"result": "success", "networkWorks": true, "detail": "the engine answered m1", "reason": "quorum-lost", "explanation": ""}""";
     private static final String FAILED = """
             {"result": "failure", "detail": "the engine answered 500", "reason": "quorum-lost", "explanation": ""}""";
     private static final String MANAGERS = """
