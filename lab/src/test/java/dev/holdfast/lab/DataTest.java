@@ -98,22 +98,22 @@ class DataTest {
                     Await.holdsFor("no force", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
 
                     List<String> stopped =
-                            survivor.docker("ps", "-q", "-f", "name=db").lines().toList();
+                            tasks(survivor);
                     agent.tryCommand(SwarmTrial.REUNION, "heal", "now", "--yes").orThrow();
                     Await.untilEqual(
                             "new tasks",
                             SwarmTrial.REUNION,
-                            () -> survivor.docker("ps", "-q", "-f", "name=db")
-                                    .lines()
+                            () -> tasks(survivor).stream()
                                     .filter(id -> !stopped.contains(id))
-                                    .count(),
-                            30L);
-                    assertThat(worker.docker("ps", "-q", "-f", "name=db")).isEmpty();
+                                    .map(task -> task.substring(0, task.indexOf('.'))).sorted().toList(), names);
+                    assertThat(tasks(worker)).isEmpty();
                     assertThat(agent.status().toString()).doesNotContain("data-left-behind");
                 });
     }
 
-    /** Starts services with a volume each on one host, without a constraint. */
+    private static List<String> tasks(Dockerd engine) { return engine.docker("ps", "--format", "{{.Names}}").lines().filter(name -> name.startsWith("db")).toList(); }
+
+/** Starts services with a volume each on one host, without a constraint. */
     private static void create(SwarmTrial trial, Dockerd home, List<String> names) {
         Dockerd manager = trial.manager(1);
         List<Dockerd> others = trial.cluster().engines().stream()

@@ -162,7 +162,7 @@ public final class Orders {
     private Plan decide(World now) {
         return now.timers().order() == Order.HEAL
                 ? gate.decide(Rules.FORCE, now)
-                : new Plan.Refuse(Reason.MASTERSHIP_LOST, "");
+                : new Plan.Refuse(Reason.ORDER_WITHDRAWN, "");
     }
 
     /** A MASTER asks this host to heal in its place. All other conditions still apply. */

@@ -110,7 +110,7 @@ public enum Reason implements LabelledEnum {
     /** {@link HealMode#QUORUM}, when an order overrides it. */
     POLICY_QUORUM("the policy is quorum, which needs the promises of most agents"),
     /** A new policy or configuration has ended an order. */
-    MASTERSHIP_LOST("this host is no longer MASTER, or its configuration or policy has just changed"),
+    ORDER_WITHDRAWN("the configuration or the policy has changed since the order"),
 
     // The services: why something is done for them, or is not.
 

@@ -42,7 +42,7 @@ public final class Watch {
             needs.add(new Need(new Question.Containers(), containersInterval(world)));
         }
         if (world.hasLeader()) {
-            needs.add(new Need(new Question.Services(), SERVICES));
+            needs.add(new Need(new Question.Services(), mayMoveTasks(world) ? ALERT : SERVICES));
         }
         needs.addAll(CheckSchedule.needs(world));
         needs.addAll(Evidence.watched(world));
@@ -60,7 +60,12 @@ public final class Watch {
         return world.value(new Question.Containers()).isPresent() ? SELDOM : QUIET;
     }
 
-    /** No event tells that the leader is lost. But the other agents do, by their reports or by their silence. */
+    private static boolean mayMoveTasks(World world) {
+Moment changed = world.answers().changes().get(Question.Change.NODE);
+return changed != null && changed.isWithin(SERVICES, world.now());
+}
+
+/** No event tells that the leader is lost. But the other agents do, by their reports or by their silence. */
     private static Duration pollInterval(World world) {
         return switch (world.engine().state()) {
             case null -> URGENT;
