@@ -97,23 +97,30 @@ class DataTest {
                     assertThat(agent.tryCommand("status").out()).contains("VOLUME of unnamed", "holdfast heal now");
                     Await.holdsFor("no force", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
 
-                    List<String> stopped =
-                            tasks(survivor);
+                    List<String> stopped = tasks(survivor);
                     agent.tryCommand(SwarmTrial.REUNION, "heal", "now", "--yes").orThrow();
                     Await.untilEqual(
                             "new tasks",
                             SwarmTrial.REUNION,
                             () -> tasks(survivor).stream()
                                     .filter(id -> !stopped.contains(id))
-                                    .map(task -> task.substring(0, task.indexOf('.'))).sorted().toList(), names);
+                                    .map(task -> task.substring(0, task.indexOf('.')))
+                                    .sorted()
+                                    .toList(),
+                            names);
                     assertThat(tasks(worker)).isEmpty();
                     assertThat(agent.status().toString()).doesNotContain("data-left-behind");
                 });
     }
 
-    private static List<String> tasks(Dockerd engine) { return engine.docker("ps", "--format", "{{.Names}}").lines().filter(name -> name.startsWith("db")).toList(); }
+    private static List<String> tasks(Dockerd engine) {
+        return engine.docker("ps", "--format", "{{.Names}}")
+                .lines()
+                .filter(name -> name.startsWith("db"))
+                .toList();
+    }
 
-/** Starts services with a volume each on one host, without a constraint. */
+    /** Starts services with a volume each on one host, without a constraint. */
     private static void create(SwarmTrial trial, Dockerd home, List<String> names) {
         Dockerd manager = trial.manager(1);
         List<Dockerd> others = trial.cluster().engines().stream()

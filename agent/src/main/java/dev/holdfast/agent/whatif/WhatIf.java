@@ -7,6 +7,7 @@ import dev.holdfast.agent.status.SharedAddresses;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.util.HashSet;
@@ -140,11 +141,15 @@ public record WhatIf(
                 case TWO_MASTERS, ADDRESS_CONFLICT, ADVERTS_REFUSED ->
                     notes.add(
                             "Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
-                case DATA_NOT_PINNED, HEALING_BLOCKED ->
-                    notes.add((finding.text() + "\n  " + String.join("\n  ", finding.remedy())).strip());
+                case DATA_NOT_PINNED -> notes.add(withRemedy(finding.text(), finding));
+                case HEALING_BLOCKED -> notes.add(withRemedy(finding.host() + ": " + finding.text(), finding));
                 default -> {}
             }
         });
         return notes;
+    }
+
+    private static String withRemedy(String text, Finding finding) {
+        return finding.remedy().isEmpty() ? text : text + " To fix it: " + String.join("; ", finding.remedy());
     }
 }

@@ -108,7 +108,8 @@ public final class AddressFindings {
                                 Code.ADDRESS_NOT_ALLOWED,
                                 service,
                                 service + " claims " + address + ", which is not allowed.",
-                                List.of("sudo holdfast address allow " + address)));
+                                List.of("sudo holdfast address allow " + address
+                                        + "   # if it is free; otherwise change the label")));
     }
 
     private static Stream<Finding> ofService(SwarmService service, Set<String> allowed) {

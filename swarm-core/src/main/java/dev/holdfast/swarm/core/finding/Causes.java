@@ -74,7 +74,8 @@ public final class Causes {
             new Row(Set.of(Code.SERVICES_NOT_WHOLE), Reach.SAME_SUBJECT, Code.SERVICE_UNREACHED),
             new Row(Set.of(Code.SERVICE_UNREACHED), Reach.ALL, Code.REPAIR_REFUSED),
             // Addresses.
-            new Row(Set.of(Code.SERVICES_NOT_WHOLE, Code.SERVICE_UNREACHED), Reach.ALL, Code.PORTS_SILENT),
+            new Row(Set.of(Code.SERVICES_NOT_WHOLE), Reach.ALL, Code.PORTS_SILENT),
+            new Row(Set.of(Code.PORTS_SILENT), Reach.ALL, Code.SERVICE_UNREACHED),
             new Row(Set.of(Code.ADDRESS_LABEL_MISPLACED), Reach.ALL, Code.ADDRESS_NOT_SERVED),
             new Row(
                     Set.of(Code.TWO_MASTERS),

@@ -92,6 +92,9 @@ public final class DataFindings {
                         List.of())));
         Exposure.all(map).stream()
                 .filter(one -> !one.spec().oneShot())
+
+                // Its remedy would tie a service that was moved to the empty volume.
+                .filter(one -> map.homes(one.service()).left().isEmpty())
                 .forEach(one -> all.add(exposed(one.pinnedLate(managers))));
         return all.stream()
                 .collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()))
@@ -124,7 +127,8 @@ public final class DataFindings {
         remedy.add(one.remedy());
         remedy.add("or, if that data is shared or may go: deploy: { labels: [holdfast.data=movable] }");
         String effect = one.kind() == Exposure.Kind.PINNABLE
-                ? " on " + one.homes().getFirst() + ". If that host fails, Swarm starts it elsewhere without its data."
+                ? " on " + one.homes().getFirst()
+                        + ". If that host fails while there is a quorum, Swarm starts it elsewhere without its data."
                 : ". Swarm could start it without its data, so Holdfast may not heal a lost quorum by itself.";
         return new Finding(Code.DATA_NOT_PINNED, one.spec().name(), "Service " + one.text() + effect, remedy);
     }
@@ -169,19 +173,37 @@ public final class DataFindings {
         String old = String.join(", ", homes.left());
         List<String> remedy = new ArrayList<>();
         String stay = "";
+        List<String> inTheWay = List.of();
         if (homes.current().size() == 1) {
-            remedy.add("to go back to the data on " + homes.left().getFirst() + ", without what was written since:");
-            remedy.add(update(spec, hostRules(spec), tie(homes.left().getFirst(), map)));
-            stay = hostRules(spec).isEmpty() ? tie(homes.current().getFirst(), map) : "";
+            String home = homes.left().getFirst();
+            boolean goesBack = hostRules(spec).contains(SwarmService.constraintFor(home));
+            remedy.add("to go back to the data on " + home + ", without what was written since:");
+            remedy.addAll(makeAvailable(home, map));
+            if (goesBack) {
+                inTheWay = hostRules(spec);
+            } else {
+                remedy.add(update(spec, hostRules(spec), tie(home, map)));
+            }
+            stay = hostRules(spec).equals(inTheWay) ? tie(homes.current().getFirst(), map) : "";
         }
         remedy.add("to go on without the data on " + old + ":");
-        remedy.add(update(spec, List.of(), stay + abandon(homes.left())));
+        remedy.add(update(spec, inTheWay, stay + abandon(homes.left())));
         return new Finding(
                 Code.DATA_LEFT_BEHIND,
                 spec.name(),
                 "Service " + spec.name() + " was moved to " + String.join(", ", homes.current())
                         + " without its data. The old volume is on " + old + ".",
                 remedy);
+    }
+
+    /** A service that is tied to a host which takes no tasks would only stop. */
+    private static List<String> makeAvailable(String host, TaskMap map) {
+        return map.nodes().values().stream()
+                .filter(node -> node.host().equals(host) && node.lost() == null)
+                .findFirst()
+                .map(node ->
+                        node.active() ? List.<String>of() : List.of("docker node update --availability active " + host))
+                .orElse(List.of("first bring " + host + " back"));
     }
 
     /** {@return the constraints that hold it where it is} */

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What the agent finds out although no rule asks for it: for its memory, its report and its findings. */
 public final class Watch {
@@ -61,11 +62,12 @@ public final class Watch {
     }
 
     private static boolean mayMoveTasks(World world) {
-Moment changed = world.answers().changes().get(Question.Change.NODE);
-return changed != null && changed.isWithin(SERVICES, world.now());
-}
+        return Stream.of(Question.Change.NODE, Question.Change.SERVICE)
+                .map(world.answers().changes()::get)
+                .anyMatch(changed -> changed != null && changed.isWithin(SERVICES, world.now()));
+    }
 
-/** No event tells that the leader is lost. But the other agents do, by their reports or by their silence. */
+    /** No event tells that the leader is lost. But the other agents do, by their reports or by their silence. */
     private static Duration pollInterval(World world) {
         return switch (world.engine().state()) {
             case null -> URGENT;

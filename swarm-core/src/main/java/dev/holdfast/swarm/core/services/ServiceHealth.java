@@ -20,6 +20,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,7 +95,14 @@ public record ServiceHealth(
                 .map(node -> unready(node, node.id().equals(seen.nodeId())))
                 .forEach(checks::add);
         checks.addAll(NetworkCheck.of(world, seen));
-        world.value(Question.Clients.ROUTINE).ifPresent(checks::addAll);
+        Set<String> wanted = all.services().stream()
+                .filter(SwarmService::wantsTasks)
+                .map(SwarmService::name)
+                .collect(Collectors.toSet());
+        // The list of services is newer than the last round of checks.
+        world.value(Question.Clients.ROUTINE).orElse(List.of()).stream()
+                .filter(check -> check.kind() != Kind.PORT || check.good() || wanted.contains(check.service()))
+                .forEach(checks::add);
         if (lastRound(world).isEmpty() || world.value(Question.Clients.ROUTINE).isEmpty()) {
             String text = "not checked yet: ports and networks, since the last change";
             checks.add(new CheckResult(Kind.PORT, "", "", State.NOT_CHECKED, text));

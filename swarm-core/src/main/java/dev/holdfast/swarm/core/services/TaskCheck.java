@@ -28,6 +28,7 @@ import java.util.stream.Collectors;
  */
 public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, Instant now) {
 
+    private static final Duration START_TIME = Duration.ofSeconds(30);
     private static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);
 
     /** This many recent failures in one slot mean that a service keeps failing. */
@@ -109,6 +110,13 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
                     ? Optional.of(CheckResult.ofService(Kind.TASKS, name, true, text))
                     : Optional.empty();
         }
+        if (!failing
+                && !failed
+                && lacking > 0
+                && own.stream().filter(this::isStarting).count() >= lacking
+                && lastError(own, false).isEmpty()) {
+            return Optional.of(new CheckResult(Kind.TASKS, name, "", State.NOT_KNOWN_YET, text + ", starting"));
+        }
         String start = "docker service update --force " + name + " does";
         // For example after max_attempts, of which a force uses one.
         boolean givenUp = service.replicas() > scheduled && newest.size() > scheduled && !done && !service.changing();
@@ -117,6 +125,14 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
                 : lastError(own, failing) + (givenUp ? "; Swarm starts no new task, but " + start : "");
         return Optional.of(
                 CheckResult.ofService(portDead ? Kind.PORT_WITHOUT_TASK : Kind.TASKS, name, false, text + why));
+    }
+
+    /** An ordinary deploy is no fault. */
+    private boolean isStarting(SwarmTask task) {
+        return task.isWanted()
+                && !task.isRunning()
+                && !task.state().equals("waiting")
+                && Duration.between(task.at(), now).abs().compareTo(START_TIME) < 0;
     }
 
     private boolean hasCompleted(SwarmTask task) {

@@ -73,6 +73,20 @@ class PinsTest {
     }
 
     @Test
+    void theWayBackAfterADrainEndsTheDrain() {
+        shop.look().pass(1).availability(3, "drain").runsOn("m2").look();
+        assertThat(shop.finding(Code.DATA_LEFT_BEHIND))
+                .containsSubsequence("--availability active host3", "--constraint-add node.hostname==host3");
+        assertThat(shop.finding(Code.DATA_NOT_PINNED)).isEmpty();
+
+        shop.constraints.add("node.hostname==host3");
+        assertThat(shop.runsOn("").look().finding(Code.DATA_LEFT_BEHIND))
+                .contains(
+                        "active host3\nto go on",
+                        "--constraint-rm node.hostname==host3 --constraint-add node.hostname==host2");
+    }
+
+    @Test
     void theSwarmsCopyIsNewerThanTheMemory() {
         assertThat(shop.lose("").runsOn("m2").force(Result.SUCCESS).look().plan(Rules.PIN))
                 .isEqualTo("pin db on host2");

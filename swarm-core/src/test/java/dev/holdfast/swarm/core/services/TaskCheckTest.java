@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TaskCheckTest {
     private static final String GIVEN_UP = "; Swarm starts no new task, but docker service update --force web does";
@@ -55,6 +57,13 @@ class TaskCheckTest {
         assertThat(checked(2)).singleElement().asString().startsWith("bad: web 0/2");
         nodeIs("down");
         assertThat(checked(1)).containsExactly("bad: web 0/1 (last error: h1 is down)");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, 'bad: web 0/1, starting'", "31, bad: web 0/1"})
+    void aDeployGetsHalfAMinute(int seconds, String text) {
+        task("running", "preparing", seconds, "");
+        assertThat(checked(1)).containsExactly(text);
     }
 
     private void nodeIs(String state) {
@@ -104,7 +113,7 @@ class TaskCheckTest {
         task("shutdown", "failed", 400, "No such container");
         task("shutdown", "running", 390, "");
         task("running", "pending", 5, "");
-        assertThat(checked(1)).containsExactly("bad: web 0/1");
+        assertThat(checked(1)).containsExactly("bad: web 0/1, starting");
     }
 
     @Test
