@@ -1,5 +1,8 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Call;
+import java.time.Duration;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -34,6 +37,9 @@ public final class DataFindings {
     /** Of each kind. The others are only named. */
     private static final int MAX_IN_FULL = 20;
 
+/** After a force. Advice to tie a service would only race its pin. */
+private static final Duration PINNED_WITHIN = Duration.ofMinutes(1);
+
     private static final Pattern NAMES_A_HOST =
             Pattern.compile("(?i)\\s*(node\\.(id|ip|hostname)|(node|engine)\\.labels\\.[^=!]+)\\s*==.*");
 
@@ -60,10 +66,10 @@ public final class DataFindings {
                 : world.managers().stream()
                         .map(manager -> map.host(manager.id()))
                         .collect(Collectors.toSet());
-        // A new leader needs some seconds to hear the living nodes.
+        // A new leader needs some seconds to hear the living nodes, and more to list their tasks.
         List<SwarmNode> nodes = world.nodes();
-        List<String> unheard = nodes.stream()
-                .filter(SwarmNode::isUnknown)
+        List<String> notAway = nodes.stream()
+                .filter(node -> node.isUnknown() || (node.isReady() && node.isActive()))
                 .map(node -> map.host(node.id()))
                 .toList();
         List<Finding> all = new ArrayList<>();
@@ -72,7 +78,7 @@ public final class DataFindings {
             if (!homes.left().isEmpty()) {
                 all.add(moved(service.spec(), homes, map));
             }
-            if (waits(service, map) && !unheard.containsAll(homes.current())) {
+            if (waits(service, map) && !notAway.containsAll(homes.current())) {
                 all.add(waiting(service.spec(), homes.current().getFirst()));
             } else if (service.spec().isPinned()) {
                 all.add(pinned(service.spec()));
@@ -90,8 +96,9 @@ public final class DataFindings {
                         "Holdfast has paused node " + node.hostname()
                                 + " until its old tasks have ended, so that no volume gets two writers.",
                         List.of())));
+        Set<String> soonPinned = soonPinned(world);
         Exposure.all(map).stream()
-                .filter(one -> !one.spec().oneShot())
+                .filter(one -> !one.spec().oneShot() && !soonPinned.contains(one.spec().id()))
 
                 // Its remedy would tie a service that was moved to the empty volume.
                 .filter(one -> map.homes(one.service()).left().isEmpty())
@@ -104,7 +111,10 @@ public final class DataFindings {
                 .toList();
     }
 
-    private static Stream<Finding> shortened(List<Finding> alike) {
+    private static Set<String> soonPinned(World world) {
+return world.history().last(Action.FORCE).stream().filter(force -> force.ended().isWithin(PINNED_WITHIN, world.now())).flatMap(force -> ((Call.Force) force.call()).pins().stream()).map(Call.Tie::serviceId).collect(Collectors.toSet()); }
+
+private static Stream<Finding> shortened(List<Finding> alike) {
         List<String> more =
                 alike.stream().skip(MAX_IN_FULL).map(Finding::subject).toList();
         return more.isEmpty()
