@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.loop;
 
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Question;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -130,4 +132,10 @@ class ServiceChecksTest {
         rig.folder.replace(Reconciler.MEMORY_FILE, new byte[] {'{'});
         assertThat(rig.restart().run(120).forced).hasSize(forces).containsOnly(rig.forced.getFirst());
     }
+
+@Test void aPausedContainerIsAFault() {
+ list("allContainers", new TaskContainer("c1", "t1", "web", "web", "m1", false, true, false));
+rig.loop.tell(new Observation.Changed(Question.Change.CONTAINER, rig.clock.moment()));
+ assertThat(ServiceHealth.of(rig.run(10).loop.world()).orElseThrow().text()).contains("docker unpause c1");
+}
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.loop;
 
+import java.util.concurrent.CancellationException;
+import dev.holdfast.swarm.core.world.Order;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -211,4 +213,10 @@ class VotesAndOrdersTest implements Peers {
         rig.clock.whileAsleep = () -> rig.run(1);
         return rig.loop.orders().heal();
     }
+
+@Test void anOrderThatWasGivenUpIsNotCarriedOut() {
+ rig.loseLeader().master(false).clock.whileAsleep = () -> { if (rig.loop.world().timers().order() == Order.HEAL) { throw new CancellationException(); } };
+ assertThatThrownBy(() -> rig.loop.orders().heal()).isInstanceOf(CancellationException.class);
+ assertThat(rig.run(10).forced).isEmpty();
+}
 }

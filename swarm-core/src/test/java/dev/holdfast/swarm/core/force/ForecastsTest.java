@@ -1,5 +1,8 @@
 package dev.holdfast.swarm.core.force;
 
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
@@ -82,7 +85,11 @@ class ForecastsTest {
                                     1);
                     assertThat(ofA(s).afterSeconds()).isEqualTo(30);
                 }),
-                new Story("observe", 2, s -> {
+                new Story("an unnamed volume on the survivor", 2, s -> {
+ s.runs("db", false, 1).a.scene.fact(new Question.Containers(), new ApiReply.Ok<>(List.of(new TaskContainer("db1", "db1", "db", "db", "m1", false, false, false, true))));
+ assertThat(ofA(s)).returns(Reason.DATA_AT_RISK, PeerReply.Forecast::reason).asString().contains("each VOLUME of db");
+}),
+new Story("observe", 2, s -> {
                     s.a.policy(HealMode.OBSERVE);
                     assertThat(ofA(s).kind()).isEqualTo(PeerReply.Forecast.Verdict.WOULD_FORCE);
                 }),
@@ -157,4 +164,10 @@ class ForecastsTest {
                 .returns((long) seconds, PeerReply.Forecast::afterSeconds);
         s.lose(2).pass(seconds - 1).heals(1, 2);
     }
+
+@Test void aHostThatCannotListTheServicesPromisesNoHeal() {
+ Site s = new Site(2, 0);
+ s.a.scene.fact(new Question.Services(), new ApiReply.NotAsked<>());
+ assertThat(ofA(s.pass(2)).reason()).isEqualTo(Reason.DATA_UNKNOWN);
+}
 }

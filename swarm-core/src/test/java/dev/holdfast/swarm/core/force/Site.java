@@ -69,7 +69,9 @@ final class Site {
     final List<Node> nodes = new ArrayList<>();
     final List<SwarmService> services = new ArrayList<>();
     final List<SwarmTask> tasks = new ArrayList<>();
-    final Node a;
+    final Set<String> reasons = new HashSet<>();
+final Set<String> decidingConditions = new HashSet<>();
+final Node a;
     final Node b;
 
     /** One host. Its fields are what its sensors find. */
@@ -101,6 +103,7 @@ final class Site {
         boolean liveRestore;
         boolean keyEncrypted;
         boolean diverted;
+boolean probesHang;
         Plan plan;
         private Moment booted = world().now();
 
@@ -193,7 +196,7 @@ final class Site {
                                     .filter(_ -> diverted)
                                     .map(one -> detour(one.endpoint()))
                                     .toList());
-                case Question.Probe(Endpoint at) -> {
+                case Question.Probe(Endpoint at) when !probesHang -> {
                     int other = at.address().getAddress()[3];
                     yield new Sightings.Probe(
                             reaches(other),
@@ -269,6 +272,7 @@ final class Site {
             });
             scene.fact(new Question.Addresses(), Set.copyOf(addresses));
             plan = scene.plan(Rules.FORCE);
+if (reasons.add(plan.reasonLabel())) { Conditions.all(world()).stream().filter(one -> one.objection() != null).limit(1).forEach(one -> decidingConditions.add(one.sentence())); }
             if (plan instanceof Plan.Act act) {
                 forces.add((Call.Force) act.call());
                 scene.tell(new Observation.Promised(
