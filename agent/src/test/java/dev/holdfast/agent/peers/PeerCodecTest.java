@@ -1,25 +1,20 @@
 package dev.holdfast.agent.peers;
 
-import dev.holdfast.peer.PeerLimits;
-import dev.holdfast.swarm.core.plan.Action;
-import java.util.Collections;
-import java.util.stream.Collectors;
-import dev.holdfast.swarm.core.cluster.DroppedChange;
-import dev.holdfast.swarm.core.peer.ForceNews;
-import dev.holdfast.swarm.core.peer.ForeignForce;
-import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.agent.peers.PeerCodec.UnreadableException;
+import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceNews;
+import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.peer.Loss;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
@@ -27,14 +22,18 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.peer.TaskAssignments;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -287,17 +286,41 @@ class PeerCodecTest {
         }
     }
 
-@Test void theLargestReportFitsOneMessage() throws Exception {
- String name = "n".repeat(64);
- String address = "fd00" + ":ffff".repeat(7);
- List<Integer> ports = IntStream.range(60_000, 61_000).boxed().toList();
- Set<String> ids = IntStream.range(0, AgentReport.MAX_SERVICES).mapToObj("%025d"::formatted).collect(Collectors.toSet());
- var serving = new Serving(Collections.nCopies(1000, new Serving.Router(address, Serving.Kind.CONFIGURED, Serving.Part.LAST_RESORT)),
-  Collections.nCopies(1000, new Serving.Claim(address, name, false, false, false, Long.MAX_VALUE, ports)), ports,
-  Collections.nCopies(2, new Serving.Sighting(name, ports.subList(0, 2 * Serving.MAX_PORTS), List.of())));
- var dropped = Collections.nCopies(1000, new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.How.CREATED));
- var report = new PeerRequest.Report(new AgentReport(name, false, SwarmState.NO_LEADER, 1, name, address, name, name, REPORT.lineage(), false, ids, Action.FORCE, serving, ids, Reason.AUTOLOCK, new ForeignForce(name, 1), new ForceNews(1, new ForceNews.Overruled(name, true, 1000, dropped))));
- assertThat(PeerCodec.encode(report)).hasSizeLessThan(PeerLimits.DEFAULT.frameBytes());
- assertThat(PeerCodec.request(PeerCodec.encode(report))).isEqualTo(report);
-}
+    @Test
+    void theLargestReportFitsOneMessage() throws Exception {
+        String name = "n".repeat(64);
+        String address = "fd00" + ":ffff".repeat(7);
+        List<Integer> ports = IntStream.range(60_000, 61_000).boxed().toList();
+        Set<String> ids = IntStream.range(0, AgentReport.MAX_SERVICES)
+                .mapToObj("%025d"::formatted)
+                .collect(Collectors.toSet());
+        var serving = new Serving(
+                Collections.nCopies(
+                        1000, new Serving.Router(address, Serving.Kind.CONFIGURED, Serving.Part.LAST_RESORT)),
+                Collections.nCopies(1000, new Serving.Claim(address, name, false, false, false, Long.MAX_VALUE, ports)),
+                ports,
+                Collections.nCopies(2, new Serving.Sighting(name, ports.subList(0, 2 * Serving.MAX_PORTS), List.of())));
+        var dropped = Collections.nCopies(
+                1000, new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.How.CREATED));
+        var report = new PeerRequest.Report(new AgentReport(
+                name,
+                false,
+                SwarmState.NO_LEADER,
+                1,
+                name,
+                address,
+                name,
+                name,
+                REPORT.lineage(),
+                false,
+                ids,
+                Action.FORCE,
+                serving,
+                ids,
+                Reason.AUTOLOCK,
+                new ForeignForce(name, 1),
+                new ForceNews(1, new ForceNews.Overruled(name, true, 1000, dropped))));
+        assertThat(PeerCodec.encode(report)).hasSizeLessThan(PeerLimits.DEFAULT.frameBytes());
+        assertThat(PeerCodec.request(PeerCodec.encode(report))).isEqualTo(report);
+    }
 }

@@ -20,6 +20,7 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Engine;
@@ -244,6 +245,11 @@ public final class Scene {
         Set<Question<?>> asked = new HashSet<>();
         while (true) {
             Round round = Round.of(world, Gate.ALL);
+            for (Plan plan : round.plans().values()) {
+                if (plan.reason() == Reason.INTERNAL_ERROR) {
+                    throw new AssertionError(plan.detail());
+                }
+            }
             List<Question<?>> open = round.needs().keySet().stream()
                     .<Question<?>>map(Question.Key::question)
                     .filter(asked::add)

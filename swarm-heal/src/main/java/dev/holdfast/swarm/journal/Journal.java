@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
@@ -44,7 +44,7 @@ public final class Journal {
     private final StateFolder folder;
     private final HealClock clock;
     private final Consumer<History.Entry> recorded;
-    private final Queue<String> notes = new LinkedBlockingQueue<>(MAX_NOTES);
+    private final BlockingQueue<String> notes = new LinkedBlockingQueue<>(MAX_NOTES);
     private final Map<Outcome, Long> counts = new ConcurrentHashMap<>();
 
     /** Null until the files are read. */
@@ -103,9 +103,21 @@ public final class Journal {
 
     /** Records and logs how it ended. */
     public synchronized History.Entry end(History.Entry entry, Result result, String answer) {
-        History.Entry ended = entry.end(result, answer, clock.moment());
-        String action = entry.action().label();
-        counts.merge(new Outcome(entry.action(), result), 1L, Long::sum);
+        return finish(entry.end(result, answer, clock.moment()));
+    }
+
+    /** Records, once, that a call has worked whose end no agent saw. It keeps its time. */
+    public synchronized void confirm(History.Entry entry) {
+        if (history != null && history.entries().contains(entry)) {
+            finish(entry.end(Result.SUCCESS, "the agent stopped meanwhile, but the call has worked", entry.ended()));
+        }
+    }
+
+    private History.Entry finish(History.Entry ended) {
+        Result result = ended.result();
+        String answer = ended.answer();
+        String action = ended.action().label();
+        counts.merge(new Outcome(ended.action(), result), 1L, Long::sum);
         switch (result) {
             case SUCCESS -> LOG.warn("Swarm: {}: {}", action, answer);
             case FAILURE -> LOG.error("Swarm: {} failed: {}", action, answer);
@@ -155,8 +167,10 @@ public final class Journal {
     /** Writes the notes. On a full disk they are dropped: the reserve is for calls. */
     public synchronized void writeNotes() {
         try {
-            for (String line = notes.poll(); line != null; line = notes.poll()) {
-                folder.append(FILE, line);
+            // In one write, because an urgent call may be waiting.
+            List<String> lines = new ArrayList<>();
+            if (notes.drainTo(lines) > 0) {
+                folder.append(FILE, String.join("\n", lines));
             }
             rotateIfLong();
         } catch (IOException e) {

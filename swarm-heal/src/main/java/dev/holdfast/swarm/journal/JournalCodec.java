@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +84,17 @@ final class JournalCodec {
 
     /** {@return a form of a call for each of its lines} */
     static Stream<History.Entry> calls(String text, Moment now) {
-        return objects(text).flatMap(line -> Stream.ofNullable(entry(line, now)));
+        Instant newest =
+                objects(text).map(JournalCodec::time).reduce(now.wall(), BinaryOperator.maxBy(Instant::compareTo));
+        return objects(text).flatMap(line -> Stream.ofNullable(entry(line, now, newest)));
+    }
+
+    private static Instant time(ObjectNode line) {
+        try {
+            return Instant.parse(line.path("at").asText());
+        } catch (DateTimeException _) {
+            return Instant.MIN;
+        }
     }
 
     private static Stream<ObjectNode> objects(String text) {
@@ -98,7 +109,7 @@ final class JournalCodec {
         });
     }
 
-    private static History.@Nullable Entry entry(ObjectNode line, Moment now) {
+    private static History.@Nullable Entry entry(ObjectNode line, Moment now, Instant newest) {
         Action action = LabelledEnum.parse(Action.class, line.path("action").asText());
         Reason reason = action == null
                 ? null
@@ -112,8 +123,8 @@ final class JournalCodec {
             return new History.Entry(
                     HexFormat.fromHexDigitsToLong(line.path("id").asText()),
                     new Plan.Act(StateFolder.JSON.treeToValue(line.path("call"), action.callType()), reason, ""),
-                    moment(line.path("begun").asText(at), now),
-                    moment(at, now),
+                    moment(line.path("begun").asText(at), now, newest),
+                    moment(at, now, newest),
                     result == null || result == Result.RUNNING ? Result.UNKNOWN : result,
                     result == null
                             ? "the agent stopped meanwhile"
@@ -123,10 +134,10 @@ final class JournalCodec {
         }
     }
 
-    /** A line from the future, because the wall clock was set back, counts as just written. */
-    private static Moment moment(String at, Moment now) {
+    /** A line from the future, because the wall clock was set back, is as old as the newest line proves. */
+    private static Moment moment(String at, Moment now, Instant newest) {
         Instant wall = Instant.parse(at);
-        long age = TimeUnit.NANOSECONDS.convert(Duration.between(wall, now.wall()));
+        long age = TimeUnit.NANOSECONDS.convert(Duration.between(wall, wall.isAfter(now.wall()) ? newest : now.wall()));
         return new Moment(now.nanos() - Math.clamp(age, 0, MAX_AGE.toNanos()), wall);
     }
 }

@@ -12,10 +12,12 @@ final class CurrentWorld {
 
     private final Ports ports;
     private final Runnable wake;
+    private final HealListener listener;
     private final Queue<Observation> inbox = new ConcurrentLinkedQueue<>();
     private World world;
 
-    CurrentWorld(World first, Ports ports, Runnable wake) {
+    CurrentWorld(World first, Ports ports, Runnable wake, HealListener listener) {
+        this.listener = listener;
         this.world = first;
         this.ports = ports;
         this.wake = wake;
@@ -29,7 +31,12 @@ final class CurrentWorld {
 
     /** Takes an observation that needs no round. */
     synchronized void apply(Observation seen) {
-        world = world.after(seen);
+        try {
+            world = world.after(seen);
+        } catch (RuntimeException e) {
+            // Any thread may be here, also one with a call to make or a task to freeze.
+            listener.failed(e);
+        }
     }
 
     /** {@return the world of this moment, with all that was told} */

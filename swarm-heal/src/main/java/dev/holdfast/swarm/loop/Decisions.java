@@ -24,7 +24,7 @@ final class Decisions {
 
     private final Journal journal;
     private final HealListener listener;
-    private final ServiceLog services = new ServiceLog();
+    private final ServiceLog services;
     private final Map<Rules, Plan> told = new EnumMap<>(Rules.class);
     private final Map<Reason, Long> refusals = new ConcurrentHashMap<>();
     private @Nullable SwarmSnapshot before;
@@ -34,6 +34,7 @@ final class Decisions {
     Decisions(Journal journal, HealListener listener, Memory saved) {
         this.foreignForce = saved.foreignForce();
         this.journal = journal;
+        this.services = new ServiceLog(journal);
         this.listener = listener;
     }
 

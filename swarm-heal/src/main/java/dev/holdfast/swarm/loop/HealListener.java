@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.History;
+import org.slf4j.LoggerFactory;
 
 /** Hears what the loop finds and does. Methods are called from several threads, and must return at once. */
 public interface HealListener {
@@ -24,4 +25,9 @@ public interface HealListener {
 
     /** A call has ended, or was cancelled. */
     default void acted(History.Entry entry) {}
+
+    /** A part of the loop has a bug. The others go on. */
+    default void failed(RuntimeException bug) {
+        LoggerFactory.getLogger(Reconciler.class).error("Swarm: a part of a round failed", bug);
+    }
 }

@@ -5,12 +5,16 @@ import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.services.Aftermath;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.whatif.Forecasts;
 import dev.holdfast.swarm.core.world.Following;
+import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Memory;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
@@ -73,7 +77,7 @@ public final class Reconciler {
         this.listener = listener;
         this.wake = wake;
         this.saved = Objects.requireNonNullElse(ports.folder().loadOrNull(MEMORY_FILE, Memory.class), Memory.EMPTY);
-        this.world = new CurrentWorld(World.start(ports.clock().moment(), settings, saved), ports, wake);
+        this.world = new CurrentWorld(World.start(ports.clock().moment(), settings, saved), ports, wake, listener);
         this.journal = new Journal(ports.folder(), ports.clock(), entry -> world.tell(new Observation.Recorded(entry)));
         this.senses = new Senses(ports, new Sensors(ports, journal), world);
         this.voting = new Voting(ports, world);
@@ -87,9 +91,7 @@ public final class Reconciler {
     public Duration step() {
         // Read first: only then has the world the end of the last call.
         boolean free = slot == null;
-        Following following = AddressPolicy.follow(world.get());
-        world.apply(new Observation.Followed(following));
-        listener.followed(following);
+        followServices();
         Round round = decide();
         world.apply(round.planned());
         Moment now = round.world().now();
@@ -105,9 +107,23 @@ public final class Reconciler {
         if (free) {
             voting.tidy(round.world());
         }
-        decisions.tell(Voting.shown(round));
+        try {
+            decisions.tell(Voting.shown(round));
+        } catch (RuntimeException e) {
+            listener.failed(e);
+        }
         save(round.world());
         return next.since(now);
+    }
+
+    private void followServices() {
+        try {
+            Following following = AddressPolicy.follow(world.get());
+            world.apply(new Observation.Followed(following));
+            listener.followed(following);
+        } catch (RuntimeException e) {
+            listener.failed(e);
+        }
     }
 
     private void execute(Rules rule, Plan.Act act) {
@@ -119,6 +135,10 @@ public final class Reconciler {
                 slot = null;
                 wake.run();
             }
+            if (act.action() == Action.FORCE) {
+                // The pins need a new poll at once, and the regular one may still hang in the old node.
+                senses.ask(new Question.Poll());
+            }
         });
     }
 
@@ -127,13 +147,18 @@ public final class Reconciler {
         Memory memory = now.memory();
         boolean due = !memory.equals(saved)
                 && (!memory.equals(tried) || now.answer(new Question.Disk()).equals(Optional.of(Storage.WELL)));
-        if ((journal.hasNotes() || due) && saving.compareAndSet(false, true)) {
+        Optional<History.Entry> worked = Aftermath.of(now)
+                .map(Aftermath::force)
+                .filter(force ->
+                        force.result() == Result.UNKNOWN && now.engine().leadsAlone());
+        if ((journal.hasNotes() || due || worked.isPresent()) && saving.compareAndSet(false, true)) {
             tried = memory;
             ports.threads().start(() -> {
                 try {
                     if (due && ports.folder().trySave(MEMORY_FILE, memory)) {
                         saved = memory;
                     }
+                    worked.ifPresent(journal::confirm);
                     journal.writeNotes();
                 } finally {
                     saving.set(false);

@@ -32,7 +32,9 @@ final class Senses {
     /** The questions that are being asked, and when each of the others was last done with. */
     private final Set<Question.Key> open = ConcurrentHashMap.newKeySet();
 
-    private final Map<Question.Key, Moment> done = new ConcurrentHashMap<>();
+    private final Map<Question.Key, Try> done = new ConcurrentHashMap<>();
+
+    private record Try(Moment begun, Moment ended) {}
 
     Senses(Ports ports, Sensors sensors, CurrentWorld world) {
         this.ports = ports;
@@ -62,10 +64,10 @@ final class Senses {
 
     private Moment due(Question<?> question, Duration every, World known) {
         Timed<?> answer = known.answers().to(question).orElse(null);
-        Moment last = done.get(question.key());
-        if (last != null && (answer == null || answer.seen().isBefore(last))) {
+        Try last = done.get(question.key());
+        if (last != null && (answer == null || answer.asked().isBefore(last.begun()))) {
             // Its answer is newer than this world, or its sensor has failed.
-            return last.plus(every);
+            return last.ended().plus(every);
         }
         if (answer == null
                 || known.history().hasChangedSince(answer.asked())
@@ -86,6 +88,7 @@ final class Senses {
     }
 
     private void askInBackground(Question<?> question, World known) {
+        Moment begun = ports.clock().moment();
         Observation.Answered<?> answer = null;
         try {
             answer = sensors.ask(question, known);
@@ -94,7 +97,7 @@ final class Senses {
                 LOG.error("Swarm: the sensor {} failed", question.getClass().getSimpleName(), e);
             }
         } finally {
-            done.put(question.key(), answer == null ? ports.clock().moment() : answer.seen());
+            done.put(question.key(), new Try(begun, ports.clock().moment()));
             open.remove(question.key());
         }
         if (answer != null) {

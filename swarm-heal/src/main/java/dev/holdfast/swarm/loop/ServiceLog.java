@@ -10,9 +10,9 @@ import dev.holdfast.swarm.core.services.Aftermath;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.journal.Journal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -26,14 +26,21 @@ final class ServiceLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceLog.class);
 
-    private History.@Nullable Entry judged;
+    private final Journal journal;
+    private @Nullable Moment judged;
     private Optional<Instant> lastRound = Optional.empty();
     private Optional<Moment> listed = Optional.empty();
     private boolean whole;
 
+    ServiceLog(Journal journal) {
+        this.journal = journal;
+    }
+
     void tell(Round round) {
         World world = round.world();
-        Aftermath.of(world).filter(after -> !after.force().equals(judged)).ifPresent(after -> judge(after, round));
+        Aftermath.of(world)
+                .filter(after -> !after.force().begun().equals(judged))
+                .ifPresent(after -> judge(after, round));
         Optional<Instant> checked = ServiceHealth.lastRound(world);
         Optional<Moment> latest = world.answers().to(new Question.Services()).map(Timed::seen);
         whole &= checked.isPresent();
@@ -62,7 +69,7 @@ final class ServiceLog {
         if (world.history().running().isPresent() || (after.lasts(world.now()) && (busy || !works || !leads))) {
             return;
         }
-        judged = after.force();
+        judged = after.force().begun();
         if (!leads || !after.lasts(world.timers().started())) {
             return;
         }
@@ -74,12 +81,13 @@ final class ServiceLog {
         // The engine keeps the option in memory, and uses it for every start of its manager.
         boolean restarted = after.lastStep().call() instanceof Call.RestartEngine
                 && after.lastStep().result() != Result.FAILURE;
-        LOG.warn(
-                "Swarm: quorum healed, this node leads; the services restart now and are not checked yet{}",
-                restarted
-                        ? ""
-                        : "; restart Docker on this host when the other managers are back: until then, a disk error makes it force again by itself."
-                                + " That stops this host's tasks once more: run holdfast handover before it, and holdfast test after it");
+        journal.note(
+                "healed",
+                "quorum healed, this node leads; the services restart now and are not checked yet"
+                        + (restarted
+                                ? ""
+                                : "; restart Docker on this host when the other managers are back: until then, a disk error makes it force again by itself."
+                                        + " That stops this host's tasks once more: run holdfast handover before it, and holdfast test after it"));
     }
 
     private void tellWhole(ServiceHealth health, World world) {

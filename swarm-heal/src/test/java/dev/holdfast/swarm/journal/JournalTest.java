@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.holdfast.swarm.FakeClock;
+import dev.holdfast.swarm.MemoryFiles;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
@@ -19,9 +20,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -159,5 +163,60 @@ class JournalTest {
                         .start()
                         .waitFor())
                 .isZero();
+    }
+
+    @Test
+    void aHoleLosesNoMoreThanItsLine() throws IOException {
+        Random random = new Random(1);
+        for (int round = 0; round < 500; round++) {
+            MemoryFiles files = new MemoryFiles();
+            Journal journal = new Journal(files, clock, _ -> {});
+            for (int id = 0; id < 6; id++) {
+                journal.begin(
+                        id, new Plan.Act(ACT.call(), ACT.reason(), "a \"quoted\" {\"at\": detail}\nof two lines"));
+            }
+            byte[] content = files.read(Journal.FILE);
+            int line = content.length / 6;
+            int from = random.nextInt(content.length);
+            int to = Math.min((from / line + 1) * line, from + 1 + random.nextInt(line));
+            IntStream.range(from, to).forEach(at -> content[at] = (byte) random.nextInt(256));
+            files.replace(Journal.FILE, content);
+            journal.begin(6, ACT);
+            List<History.Entry> read = new ArrayList<>();
+            new Journal(files, clock, read::add).check();
+            assertThat(read).hasSizeBetween(6, 7);
+        }
+    }
+
+    @Test
+    void aBootWithoutAClockDoesNotMakeAnOldCallNew() throws IOException {
+        Journal journal = journal();
+        journal.begin(1, ACT);
+        clock.advance(Duration.ofDays(30));
+        journal.note("policy", "later");
+        journal.writeNotes();
+        clock.setWall(Instant.EPOCH);
+        assertThat(clock.moment().since(calls().getFirst().ended())).isEqualTo(Duration.ofDays(30));
+    }
+
+    @Test
+    void notesDelayACallByOneWriteAtMost() throws IOException {
+        AtomicInteger writes = new AtomicInteger();
+        Journal journal = new Journal(new MemoryFiles(writes::incrementAndGet), clock, _ -> {});
+        IntStream.range(0, 5).forEach(i -> journal.note("policy", "line " + i));
+        journal.begin(1, ACT);
+        assertThat(writes).hasValue(2);
+        assertThat(journal.tail(10)).hasSize(6);
+    }
+
+    @Test
+    void neitherALateResultNorARotationChangesTheOrder() throws IOException {
+        journal().begin(1, ACT);
+        journal().begin(2, ACT);
+        Journal journal = journal();
+        journal.confirm(calls().getFirst());
+        journal.decision(Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(1 << 20)), null);
+        journal.writeNotes();
+        assertThat(calls()).extracting(History.Entry::result).containsExactly(Result.SUCCESS, Result.UNKNOWN);
     }
 }

@@ -3,17 +3,27 @@ package dev.holdfast.swarm.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.holdfast.swarm.MemoryFiles;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.Swarms;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.EngineReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.Findings;
+import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
@@ -22,15 +32,23 @@ import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.Journal;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
@@ -39,6 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** The way from a plan to a call, with the force as the example. */
 class ReconcilerTest {
@@ -239,5 +258,167 @@ class ReconcilerTest {
         Awaitility.await()
                 .until(() -> Thread.getAllStackTraces().keySet().stream()
                         .noneMatch(thread -> thread.getName().equals("swarm-healer")));
+    }
+
+    @Test
+    void theForceComesWithTheEndOfTheHoldAndNotALookLater() {
+        rig.master(true).run(10).onProbe = () -> rig.clock.advance(Duration.ofMillis(1500));
+        Moment lost = rig.clock.moment();
+        // The hold, the pauses around it, the probes that decide and those of the last look.
+        beforeTheEngineActs(() -> assertThat(rig.clock.moment().since(lost))
+                .isLessThanOrEqualTo(Duration.ofSeconds(30 + 2 + 1).plusMillis(3 * 1500)));
+        assertThat(rig.loseLeader().run(120).forced).hasSize(1);
+    }
+
+    /** A kill before a write leaves the disk of the write before, but the engine may have acted since. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aKillAtAnyWriteLeadsToExactlyOneForce(boolean written) {
+        int kills = 0;
+        for (boolean killed = true; killed; ) {
+            AtomicInteger left = new AtomicInteger();
+            MemoryFiles files = new MemoryFiles();
+            Rig host = new Rig((StateFolder) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {StateFolder.class}, (proxy, method, arguments) -> {
+                        if (Set.of("append", "replace").contains(method.getName()) && left.decrementAndGet() == 0) {
+                            if (written) {
+                                method.invoke(files, arguments);
+                            }
+                            throw new InternalError("the agent is killed");
+                        }
+                        return method.isDefault()
+                                ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                                : method.invoke(files, arguments);
+                    }));
+            left.set(kills + 1);
+            try {
+                host.loseLeader().run(60);
+                killed = false;
+            } catch (InternalError e) {
+                kills++;
+                host.restart().master(true).run(100);
+            }
+            assertThat(host.forced).as("write %d", kills).hasSize(1);
+            assertThat(host.results()).as("write %d", kills).containsOnlyOnce(Result.SUCCESS);
+        }
+        assertThat(kills).isGreaterThan(5);
+    }
+
+    @Test
+    void aHostThatWasForcedWithItsNewAddressIsFoundAfterwards() {
+        rig.addresses = new LocalAddresses() {
+            @Override
+            public Set<InetAddress> current() {
+                return Set.of(Swarms.ip("10.0.0.99"));
+            }
+
+            @Override
+            public Source sourceFor(InetAddress other) {
+                return new Source("eth0", Swarms.ip("10.0.0.99"));
+            }
+        };
+        var info = new EngineReplies.EngineInfo("active", true, "m1", "10.0.0.99", "", List.of(), Swarms.CLUSTER);
+        rig.engine = () -> new EngineReplies(
+                new ApiReply.Ok<>(info), Swarms.hasLeader(1, 1).nodes());
+        assertThat(Diagnosis.of(rig.restart().run(30).loop.world()).reason()).isEqualTo(Reason.ADDRESS_CHANGED);
+    }
+
+    private static List<String> warnings(Class<?> source, Runnable events) {
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        var log = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(source);
+        log.setLevel(ch.qos.logback.classic.Level.WARN);
+        log.addAppender(lines);
+        try {
+            events.run();
+        } finally {
+            log.detachAppender(lines);
+            log.setLevel(null);
+        }
+        return lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 0", "true, 2"})
+    void aMissingEngineOrSwarmIsAWarningOnlyOnAHostThatWasInOne(boolean was, int count) {
+        rig.folder = was ? rig.folder : new MemoryFiles();
+        rig.engine = Swarms::down;
+        assertThat(warnings(Decisions.class, () -> {
+                    rig.restart().master(true).run(10).engine = Swarms::inactive;
+                    rig.run(10);
+                }))
+                .hasSize(count);
+    }
+
+    @Test
+    void withoutARestartTheOperatorIsToldThatDockerMayForceAgain() {
+        rig.methods.put("loadBalancers", _ -> new ApiReply.Ok<>(List.of()));
+
+        rig.loseLeader().run(150).restart().run(10);
+        assertThat(journal()).containsOnlyOnce("force again by itself");
+    }
+
+    /** The last look asks the same questions as the round beside it. */
+    @Test
+    void anAnswerThatWasOvertakenDoesNotDelayTheNext() {
+        AtomicInteger asked = new AtomicInteger();
+        rig.methods.put("services", _ -> {
+            if (asked.incrementAndGet() == 1) {
+                rig.clock.advance(Duration.ofMillis(1));
+                rig.loop.ask(new Question.Services());
+                rig.clock.advance(Duration.ofMillis(1));
+            }
+            return new ApiReply.Ok<>(List.of());
+        });
+        for (int event = 0; event < 2; event++) {
+            rig.loop.tell(new Observation.Changed(Question.Change.SERVICE, rig.clock.moment()));
+            rig.run(1);
+        }
+        assertThat(asked).hasValue(3);
+    }
+
+    @Test
+    void thePinsDoNotWaitForAPollThatHangsSinceTheForce() {
+        var db = new SwarmService(
+                "db", "db", 1, Map.of(), List.of(), 1, false, true, false, SwarmService.Template.of(List.of()));
+        var task = new SwarmTask("t", "db", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of());
+        List<Moment> calls = new ArrayList<>();
+        rig.methods.put("services", _ -> new ApiReply.Ok<>(List.of(db)));
+        rig.methods.put("tasks", _ -> new ApiReply.Ok<>(List.of(task)));
+        rig.methods.put("pin", _ -> {
+            calls.add(rig.clock.moment());
+            return new ApiReply.Ok<>("");
+        });
+        rig.methods.put("observe", _ -> {
+            rig.clock.advance(Duration.ofMillis(1));
+            return rig.engine.get();
+        });
+        beforeTheEngineActs(() -> {
+            rig.clock.advance(Duration.ofSeconds(9));
+            rig.hang();
+            calls.add(rig.clock.moment());
+        });
+        rig.run(20).loseLeader().run(60);
+        assertThat(calls).hasSize(2);
+        assertThat(calls.getLast().since(calls.getFirst())).isLessThan(Duration.ofMillis(100));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"rule", "address", "observation"})
+    void aBugInOnePartStopsNeitherTheHealNorTheFindings(String part) {
+        List<String> told = new ArrayList<>();
+        rig.onBug = told::add;
+        switch (part) {
+            case "rule" -> rig.methods.put("linksDown", _ -> Collections.singletonMap(1, null));
+            case "address" ->
+                rig.loop.tell(new Observation.Routers(
+                        "a", List.of(new Serving.Router(null, Serving.Kind.CONFIGURED, Serving.Part.HOLDS))));
+            default -> beforeTheEngineActs(() -> rig.loop.tell(new Observation.Recorded(null)));
+        }
+        assertThat(Findings.of(rig.run(40).loseLeader().run(10).loop.round(), "a"))
+                .extracting(Finding::code)
+                .contains(Code.SWARM_NO_LEADER);
+        assertThat(rig.run(30).results()).containsExactly(Result.SUCCESS);
+        assertThat(told).isNotEmpty();
     }
 }

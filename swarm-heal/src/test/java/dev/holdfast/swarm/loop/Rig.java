@@ -21,12 +21,14 @@ import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.peer.NoPeers;
@@ -44,6 +46,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -67,6 +70,10 @@ public final class Rig implements HealListener, Threads {
     };
     public Runnable onProbe = () -> {};
     public Peers peers = NoPeers.NONE;
+    public LocalAddresses addresses = () -> Set.of(Swarms.ip("10.0.0.1"));
+    public Consumer<String> onBug = bug -> {
+        throw new AssertionError(bug);
+    };
     public boolean listens = true;
     public StateFolder folder;
     public Reconciler loop;
@@ -122,7 +129,7 @@ public final class Rig implements HealListener, Threads {
                     onProbe.run();
                     return new Witness.Answer(witness, Witness.Outcome.ANSWERED, "asked");
                 },
-                () -> Set.of(Swarms.ip("10.0.0.1")),
+                addresses,
                 () -> Duration.ofDays(9),
                 peers,
                 folder,
@@ -178,6 +185,12 @@ public final class Rig implements HealListener, Threads {
         return this;
     }
 
+    /** Runs a round whose questions are never answered. */
+    void hang() {
+        var _ = loop.step();
+        work.clear();
+    }
+
     public Plan plan() {
         return loop.round().plan(Rules.FORCE);
     }
@@ -200,7 +213,15 @@ public final class Rig implements HealListener, Threads {
     }
 
     @Override
+    public void failed(RuntimeException bug) {
+        onBug.accept(Plan.failed(bug).detail());
+    }
+
+    @Override
     public void decided(Rules rule, Plan plan) {
+        if (plan.reason() == Reason.INTERNAL_ERROR) {
+            onBug.accept(plan.detail());
+        }
         if (rule == Rules.FORCE) {
             heard.add(plan.kind() + " " + plan.reasonLabel());
         }

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.loop;
 
-import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +13,8 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Question;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -133,9 +133,11 @@ class ServiceChecksTest {
         assertThat(rig.restart().run(120).forced).hasSize(forces).containsOnly(rig.forced.getFirst());
     }
 
-@Test void aPausedContainerIsAFault() {
- list("allContainers", new TaskContainer("c1", "t1", "web", "web", "m1", false, true, false));
-rig.loop.tell(new Observation.Changed(Question.Change.CONTAINER, rig.clock.moment()));
- assertThat(ServiceHealth.of(rig.run(10).loop.world()).orElseThrow().text()).contains("docker unpause c1");
-}
+    @Test
+    void aPausedContainerIsAFault() {
+        list("containers", new TaskContainer("c1", "t1", "web", "web", "m1", false, true, false));
+        rig.loop.tell(new Observation.Changed(Question.Change.CONTAINER, rig.clock.moment()));
+        assertThat(ServiceHealth.of(rig.run(10).loop.world()).orElseThrow().text())
+                .contains("docker unpause c1");
+    }
 }

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.loop;
 
-import java.util.concurrent.CancellationException;
-import dev.holdfast.swarm.core.world.Order;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,6 +18,7 @@ import dev.holdfast.swarm.core.promise.PromiseState;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Order;
 import dev.holdfast.swarm.core.world.Votes;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.promise.PromiseStore;
@@ -30,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -214,9 +214,14 @@ class VotesAndOrdersTest implements Peers {
         return rig.loop.orders().heal();
     }
 
-@Test void anOrderThatWasGivenUpIsNotCarriedOut() {
- rig.loseLeader().master(false).clock.whileAsleep = () -> { if (rig.loop.world().timers().order() == Order.HEAL) { throw new CancellationException(); } };
- assertThatThrownBy(() -> rig.loop.orders().heal()).isInstanceOf(CancellationException.class);
- assertThat(rig.run(10).forced).isEmpty();
-}
+    @Test
+    void anOrderThatWasGivenUpIsNotCarriedOut() {
+        rig.loseLeader().master(false).clock.whileAsleep = () -> {
+            if (rig.loop.world().timers().order() == Order.HEAL) {
+                throw new CancellationException();
+            }
+        };
+        assertThatThrownBy(() -> rig.loop.orders().heal()).isInstanceOf(CancellationException.class);
+        assertThat(rig.run(10).forced).isEmpty();
+    }
 }

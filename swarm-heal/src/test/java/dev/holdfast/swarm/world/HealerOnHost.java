@@ -207,7 +207,15 @@ final class HealerOnHost implements Agent, Peers, HealListener {
     }
 
     @Override
+    public void failed(RuntimeException bug) {
+        throw bug;
+    }
+
+    @Override
     public void decided(Rules rule, Plan plan) {
+        if (plan.reason() == Reason.INTERNAL_ERROR) {
+            throw new IllegalStateException(plan.detail());
+        }
         if (world.isTelling()) {
             host.tell("%s: %s [%s] %s".formatted(rule.label(), plan.kind(), plan.reasonLabel(), plan.detail()));
         }

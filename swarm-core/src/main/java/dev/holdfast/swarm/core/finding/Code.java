@@ -160,6 +160,8 @@ public enum Code {
     REAL_TIME_REFUSED(Severity.WARNING, Scope.DOCTOR),
     /** A rule sees a fault, and has refused for a while to repair it. */
     REPAIR_REFUSED(Severity.WARNING, Scope.HOST),
+    /** A bug keeps the agent from looking for some of the others. */
+    CHECK_FAILED(Severity.ERROR),
     /** A kind that only a newer version knows. */
     OTHER(Severity.WARNING),
     /** If one more manager fails, the Swarm loses its leader. */

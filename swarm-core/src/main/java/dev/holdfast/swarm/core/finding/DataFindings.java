@@ -1,8 +1,5 @@
 package dev.holdfast.swarm.core.finding;
 
-import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Call;
-import java.time.Duration;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -14,6 +11,8 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.data.Exposure;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Homes;
@@ -23,6 +22,7 @@ import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -37,8 +37,8 @@ public final class DataFindings {
     /** Of each kind. The others are only named. */
     private static final int MAX_IN_FULL = 20;
 
-/** After a force. Advice to tie a service would only race its pin. */
-private static final Duration PINNED_WITHIN = Duration.ofMinutes(1);
+    /** After a force. Advice to tie a service would only race its pin. */
+    private static final Duration PINNED_WITHIN = Duration.ofMinutes(1);
 
     private static final Pattern NAMES_A_HOST =
             Pattern.compile("(?i)\\s*(node\\.(id|ip|hostname)|(node|engine)\\.labels\\.[^=!]+)\\s*==.*");
@@ -98,7 +98,8 @@ private static final Duration PINNED_WITHIN = Duration.ofMinutes(1);
                         List.of())));
         Set<String> soonPinned = soonPinned(world);
         Exposure.all(map).stream()
-                .filter(one -> !one.spec().oneShot() && !soonPinned.contains(one.spec().id()))
+                .filter(one ->
+                        !one.spec().oneShot() && !soonPinned.contains(one.spec().id()))
 
                 // Its remedy would tie a service that was moved to the empty volume.
                 .filter(one -> map.homes(one.service()).left().isEmpty())
@@ -112,9 +113,14 @@ private static final Duration PINNED_WITHIN = Duration.ofMinutes(1);
     }
 
     private static Set<String> soonPinned(World world) {
-return world.history().last(Action.FORCE).stream().filter(force -> force.ended().isWithin(PINNED_WITHIN, world.now())).flatMap(force -> ((Call.Force) force.call()).pins().stream()).map(Call.Tie::serviceId).collect(Collectors.toSet()); }
+        return world.history().last(Action.FORCE).stream()
+                .filter(force -> force.ended().isWithin(PINNED_WITHIN, world.now()))
+                .flatMap(force -> ((Call.Force) force.call()).pins().stream())
+                .map(Call.Tie::serviceId)
+                .collect(Collectors.toSet());
+    }
 
-private static Stream<Finding> shortened(List<Finding> alike) {
+    private static Stream<Finding> shortened(List<Finding> alike) {
         List<String> more =
                 alike.stream().skip(MAX_IN_FULL).map(Finding::subject).toList();
         return more.isEmpty()

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** All that healing finds wrong. */
 public final class Findings {
@@ -20,12 +21,24 @@ public final class Findings {
     public static List<Finding> of(Round round, String host) {
         World world = round.world();
         List<Finding> all = new ArrayList<>();
-        all.addAll(EngineFindings.of(world, round.plan(Rules.FORCE), host));
-        all.addAll(AddressFindings.of(world));
-        all.addAll(ServiceFindings.of(world));
-        all.addAll(DataFindings.of(world));
-        all.addAll(ForceFindings.of(world));
-        all.addAll(ManagerFindings.of(world));
+        List<Function<World, List<Finding>>> areas = List.of(
+                _ -> EngineFindings.of(world, round.plan(Rules.FORCE), host),
+                AddressFindings::of,
+                ServiceFindings::of,
+                DataFindings::of,
+                ForceFindings::of,
+                ManagerFindings::of);
+        for (var area : areas) {
+            try {
+                all.addAll(area.apply(world));
+            } catch (RuntimeException e) {
+                all.add(new Finding(
+                        Code.CHECK_FAILED,
+                        "",
+                        "Some problems may be missing here: " + Plan.failed(e).explanation(),
+                        List.of()));
+            }
+        }
         round.plans().forEach((rule, plan) -> refusal(rule, plan, world).ifPresent(all::add));
         return all;
     }

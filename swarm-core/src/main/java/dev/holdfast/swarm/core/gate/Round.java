@@ -35,14 +35,19 @@ public record Round(World world, Map<Rules, Plan> plans, List<Plan.Act> wishes, 
         List<Need> all = new ArrayList<>(Watch.needs(world));
         all.addAll(AddressPolicy.needs(world));
         for (Rules rule : Rules.values()) {
-            Plan plan = rule.decide(world);
-            if (plan instanceof Plan.Act wish) {
-                wishes.add(wish);
-                all.addAll(Gate.needs(wish, rule, world));
-                plans.put(rule, gate.admit(wish, rule, world));
-            } else {
-                all.addAll(rule.needs(world));
-                plans.put(rule, plan);
+            try {
+                Plan plan = rule.decide(world);
+                if (plan instanceof Plan.Act wish) {
+                    wishes.add(wish);
+                    all.addAll(Gate.needs(wish, rule, world));
+                    plans.put(rule, gate.admit(wish, rule, world));
+                } else {
+                    all.addAll(rule.needs(world));
+                    plans.put(rule, plan);
+                }
+            } catch (RuntimeException e) {
+                // Without a round no sensor would be asked again, so the same world would fail for ever.
+                plans.put(rule, Plan.failed(e));
             }
         }
         Map<Question.Key, Duration> needs = new LinkedHashMap<>();

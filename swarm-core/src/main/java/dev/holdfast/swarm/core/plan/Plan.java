@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.plan;
 
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
+import java.util.stream.Stream;
 
 /** What to do now, always with a named reason. Never final: the next round decides again. */
 public sealed interface Plan {
@@ -9,6 +10,13 @@ public sealed interface Plan {
     /** {@return the plan where nothing is wrong} */
     static Plan allWell() {
         return new Nothing(Reason.AS_IT_SHOULD_BE, "");
+    }
+
+    /** {@return the plan of code that has thrown} */
+    static Plan failed(RuntimeException bug) {
+        return new Refuse(
+                Reason.INTERNAL_ERROR,
+                bug + " at " + Stream.of(bug.getStackTrace()).limit(3).toList());
     }
 
     /** {@return the reason, as it is counted and logged} */

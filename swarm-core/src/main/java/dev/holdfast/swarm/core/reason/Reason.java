@@ -11,6 +11,7 @@ public enum Reason implements LabelledEnum {
 
     // The gate: why a wish of any rule is not carried out.
     GRACE("it may still end by itself"),
+    INTERNAL_ERROR("this is a bug in Holdfast; please report it"),
     LIMIT_REACHED("this was done too often within an hour; check this host"),
     OTHER_HOST_ACTS("another host acts on the swarm; only one does at a time"),
     MANAGERS_OFF("swarm.managers.mode is off"),

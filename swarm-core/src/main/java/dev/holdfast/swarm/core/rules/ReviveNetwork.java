@@ -45,6 +45,7 @@ final class ReviveNetwork implements Rule {
         History.Entry step = after.lastStep();
         boolean smooth = step.equals(after.force())
                 && step.result() == Result.SUCCESS
+                && !step.begun().isBefore(world.timers().started())
                 && step.begun().isWithin(SMOOTH_FORCE, step.ended());
         Long index = world.answer(new Question.LogEnd()).orElse(null);
         if (index == null || !after.hasHeld(port, smooth ? OPENS_AT_ONCE : OPENS_WITHIN)) {

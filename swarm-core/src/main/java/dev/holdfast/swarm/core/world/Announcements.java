@@ -63,7 +63,9 @@ public record Announcements(Map<String, String> gossipNames, Set<String> stale) 
     private boolean isOlderThanOwnForce(LoadBalancer balancer, World world) {
         History.Entry force = world.history().last(Action.FORCE).orElse(null);
         return force != null
-                && force.ended().isWithin(Duration.ofHours(1), world.now())
+                && force.ended().isFresh(Duration.ofHours(1), world.now())
+                // After a boot without a clock, a new one looks old.
+                && !world.now().wall().isBefore(force.begun().wall())
                 && balancer.created().isBefore(force.begun().wall())
                 && world.history().after(force).last(Action.RESTART_ENGINE).isEmpty()
                 && (world.engine().leadsAlone()

@@ -56,6 +56,15 @@ public record Engine(@Nullable Timed<Reading> poll, Moment leaderSeen, String la
         return poll != null && poll.seen().isFresh(SwarmSnapshot.MAX_AGE, now);
     }
 
+    /** {@return whether a later poll has overtaken this one} One that shows a leader counts anyway: it must stop a force. */
+    boolean knowsBetter(Observation seen) {
+        return seen.answerTo(new Question.Poll())
+                .filter(slow -> poll != null
+                        && slow.asked().isBefore(poll.asked())
+                        && slow.value().snapshot().state() != SwarmState.HAS_LEADER)
+                .isPresent();
+    }
+
     Engine after(Observation seen) {
         return seen.answerTo(new Question.Poll()).map(this::polled).orElse(this);
     }

@@ -68,6 +68,15 @@ public record History(List<Entry> entries) {
 
     /** {@return the history with a new entry, or with a newer form of one} */
     public History with(Entry latest) {
+        if (entries.stream()
+                .anyMatch(entry -> entry.id() == latest.id()
+                        && entry.wasMade()
+                        && entry.begun().equals(latest.begun()))) {
+            // Later steps may have followed, so it keeps its place.
+            return new History(entries.stream()
+                    .map(entry -> entry.id() == latest.id() ? latest : entry)
+                    .toList());
+        }
         List<Entry> kept = new ArrayList<>(List.of(latest));
         int same = 0;
         for (Entry entry : entries.reversed()) {

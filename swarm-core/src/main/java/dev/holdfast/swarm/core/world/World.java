@@ -48,6 +48,9 @@ public record World(
 
     /** {@return the world after something has happened} This is the only place where a timer starts. */
     public World after(Observation seen) {
+        if (engine.knowsBetter(seen)) {
+            return this;
+        }
         Moment time = seen instanceof Observation.Tick tick ? tick.now() : now;
         World next = new World(
                 time,

@@ -235,13 +235,21 @@ class PinsTest {
         assertThat(scene.pass(4).round().needs()).containsEntry(new Question.Containers().key(), Duration.ofMinutes(1));
     }
 
-@Test void aServiceWhosePinIsComingIsNotCalledLoose() {
- assertThat(shop.lose("").force(Result.SUCCESS).look().finding(Code.DATA_NOT_PINNED)).isEmpty();
- assertThat(shop.pass(60).finding(Code.DATA_NOT_PINNED)).as("it never came").contains("db");
-}
+    @Test
+    void aServiceWhosePinIsComingIsNotCalledLoose() {
+        assertThat(shop.lose("").force(Result.SUCCESS).look().finding(Code.DATA_NOT_PINNED))
+                .isEmpty();
+        assertThat(shop.pass(60).finding(Code.DATA_NOT_PINNED))
+                .as("it never came")
+                .contains("db");
+    }
 
-@Test void noServiceWaitsForAHostThatIsBackBeforeTheTasksAreListed() {
- waiting().scene.fact(new Question.Services(), new ApiReply.NotAsked<>()).leader(Scene.manager(1, true), Scene.worker(3, true));
- assertThat(shop.finding(Code.WAITS_FOR_HOST)).isEmpty();
-}
+    @Test
+    void noServiceWaitsForAHostThatIsBackBeforeTheTasksAreListed() {
+        waiting()
+                .scene
+                .fact(new Question.Services(), new ApiReply.NotAsked<>())
+                .leader(Scene.manager(1, true), Scene.worker(3, true));
+        assertThat(shop.finding(Code.WAITS_FOR_HOST)).isEmpty();
+    }
 }

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.force;
 
-import java.util.EnumSet;
-import java.util.HashSet;
 import static dev.holdfast.swarm.core.cluster.SwarmState.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.cluster.SwarmState.ELECTING;
 import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
@@ -38,6 +36,8 @@ import dev.holdfast.swarm.core.world.Votes;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -104,9 +104,12 @@ class ConditionsTest {
                     s.a.order();
                     assertThat(Conditions.order(s.a.world()).reason()).isEqualTo(Reason.STALE_EVIDENCE);
                 }),
-                new Story("the probes hang", 2, s -> { s.lose(2).a.probesHang = true; s.expect(60, "wait stale-evidence"); }),
-new Story("the others have a quorum", 3, s -> s.lose().expect(40, "refuse quorum-without-us")),
-new Story("an election restarts the hold", 2, s -> {
+                new Story("the probes hang", 2, s -> {
+                    s.lose(2).a.probesHang = true;
+                    s.expect(60, "wait stale-evidence");
+                }),
+                new Story("the others have a quorum", 3, s -> s.lose().expect(40, "refuse quorum-without-us")),
+                new Story("an election restarts the hold", 2, s -> {
                     s.lose(2).pass(28);
                     s.a.state = ELECTING;
                     s.expect(2, "refuse election-running");
@@ -597,21 +600,30 @@ new Story("an election restarts the hold", 2, s -> {
         return objection == null ? null : objection.reason();
     }
 
-
-@Test void everyConditionAndEveryReasonDecidesARow() {
- Set<String> deciding = new HashSet<>();
- Stream.of(stories(), HealersTest.stories(), CopyTest.stories(), ForecastsTest.stories()).flatMap(all -> all).forEach(story -> {
-  Site site = Site.of(story.managers());
-  story.events().accept(site);
-  deciding.addAll(site.reasons);
-  deciding.addAll(site.decidingConditions);
- });
- // The tables end with the reason.
- Stream.of(getClass().getDeclaredMethods()).flatMap(test -> Stream.ofNullable(test.getAnnotation(CsvSource.class))).flatMap(table -> Stream.of(table.value())).forEach(row -> deciding.add(row.replaceAll(".* ", "")));
- Set<Reason> reasons = EnumSet.range(Reason.HAS_LEADER, Reason.DATA_AT_RISK);
- // Those of the promises and of another rule.
- reasons.removeAll(EnumSet.range(Reason.PEER_CHANNEL_MISSING, Reason.PROMISES_UNREADABLE));
- reasons.remove(Reason.NETWORK_DEAD);
- assertThat(Stream.concat(reasons.stream().map(Reason::label), Conditions.all(Site.of(2).a.world()).stream().map(Conditions.Checked::sentence))).filteredOn(one -> !deciding.contains(one)).isEmpty();
-}
+    @Test
+    void everyConditionAndEveryReasonDecidesARow() {
+        Set<String> deciding = new HashSet<>();
+        Stream.of(stories(), HealersTest.stories(), CopyTest.stories(), ForecastsTest.stories())
+                .flatMap(all -> all)
+                .forEach(story -> {
+                    Site site = Site.of(story.managers());
+                    story.events().accept(site);
+                    deciding.addAll(site.reasons);
+                    deciding.addAll(site.decidingConditions);
+                });
+        // The tables end with the reason.
+        Stream.of(getClass().getDeclaredMethods())
+                .flatMap(test -> Stream.ofNullable(test.getAnnotation(CsvSource.class)))
+                .flatMap(table -> Stream.of(table.value()))
+                .forEach(row -> deciding.add(row.replaceAll(".* ", "")));
+        Set<Reason> reasons = EnumSet.range(Reason.HAS_LEADER, Reason.DATA_AT_RISK);
+        // Those of the promises and of another rule.
+        reasons.removeAll(EnumSet.range(Reason.PEER_CHANNEL_MISSING, Reason.PROMISES_UNREADABLE));
+        reasons.remove(Reason.NETWORK_DEAD);
+        assertThat(Stream.concat(
+                        reasons.stream().map(Reason::label),
+                        Conditions.all(Site.of(2).a.world()).stream().map(Conditions.Checked::sentence)))
+                .filteredOn(one -> !deciding.contains(one))
+                .isEmpty();
+    }
 }

@@ -1,12 +1,11 @@
 package dev.holdfast.swarm.core.force;
 
-import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.world.Question;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
@@ -19,6 +18,7 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.whatif.Forecasts;
+import dev.holdfast.swarm.core.world.Question;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -86,10 +86,19 @@ class ForecastsTest {
                     assertThat(ofA(s).afterSeconds()).isEqualTo(30);
                 }),
                 new Story("an unnamed volume on the survivor", 2, s -> {
- s.runs("db", false, 1).a.scene.fact(new Question.Containers(), new ApiReply.Ok<>(List.of(new TaskContainer("db1", "db1", "db", "db", "m1", false, false, false, true))));
- assertThat(ofA(s)).returns(Reason.DATA_AT_RISK, PeerReply.Forecast::reason).asString().contains("each VOLUME of db");
-}),
-new Story("observe", 2, s -> {
+                    s.runs("db", false, 1)
+                            .a
+                            .scene
+                            .fact(
+                                    new Question.Containers(),
+                                    new ApiReply.Ok<>(List.of(new TaskContainer(
+                                            "db1", "db1", "db", "db", "m1", false, false, false, true))));
+                    assertThat(ofA(s))
+                            .returns(Reason.DATA_AT_RISK, PeerReply.Forecast::reason)
+                            .asString()
+                            .contains("each VOLUME of db");
+                }),
+                new Story("observe", 2, s -> {
                     s.a.policy(HealMode.OBSERVE);
                     assertThat(ofA(s).kind()).isEqualTo(PeerReply.Forecast.Verdict.WOULD_FORCE);
                 }),
@@ -165,9 +174,10 @@ new Story("observe", 2, s -> {
         s.lose(2).pass(seconds - 1).heals(1, 2);
     }
 
-@Test void aHostThatCannotListTheServicesPromisesNoHeal() {
- Site s = new Site(2, 0);
- s.a.scene.fact(new Question.Services(), new ApiReply.NotAsked<>());
- assertThat(ofA(s.pass(2)).reason()).isEqualTo(Reason.DATA_UNKNOWN);
-}
+    @Test
+    void aHostThatCannotListTheServicesPromisesNoHeal() {
+        Site s = new Site(2, 0);
+        s.a.scene.fact(new Question.Services(), new ApiReply.NotAsked<>());
+        assertThat(ofA(s.pass(2)).reason()).isEqualTo(Reason.DATA_UNKNOWN);
+    }
 }

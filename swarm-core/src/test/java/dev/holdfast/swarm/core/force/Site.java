@@ -70,8 +70,8 @@ final class Site {
     final List<SwarmService> services = new ArrayList<>();
     final List<SwarmTask> tasks = new ArrayList<>();
     final Set<String> reasons = new HashSet<>();
-final Set<String> decidingConditions = new HashSet<>();
-final Node a;
+    final Set<String> decidingConditions = new HashSet<>();
+    final Node a;
     final Node b;
 
     /** One host. Its fields are what its sensors find. */
@@ -103,7 +103,7 @@ final Node a;
         boolean liveRestore;
         boolean keyEncrypted;
         boolean diverted;
-boolean probesHang;
+        boolean probesHang;
         Plan plan;
         private Moment booted = world().now();
 
@@ -196,7 +196,8 @@ boolean probesHang;
                                     .filter(_ -> diverted)
                                     .map(one -> detour(one.endpoint()))
                                     .toList());
-                case Question.Probe(Endpoint at) when !probesHang -> {
+                case Question.Probe(Endpoint at)
+                when !probesHang -> {
                     int other = at.address().getAddress()[3];
                     yield new Sightings.Probe(
                             reaches(other),
@@ -272,7 +273,12 @@ boolean probesHang;
             });
             scene.fact(new Question.Addresses(), Set.copyOf(addresses));
             plan = scene.plan(Rules.FORCE);
-if (reasons.add(plan.reasonLabel())) { Conditions.all(world()).stream().filter(one -> one.objection() != null).limit(1).forEach(one -> decidingConditions.add(one.sentence())); }
+            if (reasons.add(plan.reasonLabel())) {
+                Conditions.all(world()).stream()
+                        .filter(one -> one.objection() != null)
+                        .limit(1)
+                        .forEach(one -> decidingConditions.add(one.sentence()));
+            }
             if (plan instanceof Plan.Act act) {
                 forces.add((Call.Force) act.call());
                 scene.tell(new Observation.Promised(

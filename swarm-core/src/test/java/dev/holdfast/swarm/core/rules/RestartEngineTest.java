@@ -21,6 +21,8 @@ import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import java.time.Duration;
 import java.time.Instant;
@@ -294,5 +296,20 @@ class RestartEngineTest {
         host.result = Result.UNKNOWN;
         host.proxy = new StandaloneContainer("c9", "proxy", false, true, Instant.EPOCH);
         assertThat(host.run(60).count(Action.START_CONTAINER)).isGreaterThan(1);
+    }
+
+    /** A Raspberry Pi starts Docker before it knows the time. */
+    @Test
+    void aLoadBalancerFromABootWithoutAClockIsNotOlderThanTheForce() {
+        ForcedHost pi = new ForcedHost().forceWithoutBalancer().othersTakeTheTask();
+        long nanos = pi.scene.world().now().nanos();
+        pi.scene
+                .tell(new Observation.Tick(
+                        new Moment(nanos, Instant.ofEpochSecond(60)),
+                        pi.scene.world().hosts()))
+                .restart();
+        pi.created = pi.now();
+        pi.users = Set.of("web");
+        assertThat(pi.run(90).count(Action.RESTART_ENGINE)).isZero();
     }
 }

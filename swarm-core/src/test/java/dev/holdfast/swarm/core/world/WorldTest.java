@@ -109,4 +109,14 @@ class WorldTest {
                         .orElse("no"))
                 .startsWith(why == null ? "no" : why);
     }
+
+    @ParameterizedTest
+    @CsvSource({"HAS_LEADER, NO_LEADER", "NO_LEADER, HAS_LEADER"})
+    void ofTwoPollsThatCrossTheOneWithALeaderCounts(SwarmState quick, SwarmState slow) {
+        Scene scene = new Scene().engine(quick);
+        Moment now = scene.world().now();
+        scene.tell(new Observation.Answered<>(
+                new Question.Poll(), reading(slow, "m1", ""), now.minus(Duration.ofSeconds(1)), now));
+        assertThat(scene.world().engine().state()).isEqualTo(SwarmState.HAS_LEADER);
+    }
 }
