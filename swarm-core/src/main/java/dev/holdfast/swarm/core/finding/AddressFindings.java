@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.Serving.Claim;
 import dev.holdfast.swarm.core.peer.Serving.Kind;
@@ -12,6 +13,7 @@ import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -28,7 +30,7 @@ public final class AddressFindings {
         Set<String> allowed = addresses.stream().map(ServiceAddress::address).collect(Collectors.toSet());
         return Stream.of(
                         addresses.stream().flatMap(address -> ofAddress(address, world)),
-                        world.following().routers().stream().flatMap(router -> ofRouter(router, world.following())),
+                        world.following().routers().stream().flatMap(router -> ofRouter(router, world)),
                         world.following().containers().stream()
                                 .flatMap(container -> ofLabel(container.service(), container.label(), allowed)),
                         world.value(new Question.Services()).stream()
@@ -70,7 +72,8 @@ public final class AddressFindings {
         return found.build();
     }
 
-    private static Stream<Finding> ofRouter(Router router, Following following) {
+    private static Stream<Finding> ofRouter(Router router, World world) {
+        Following following = world.following();
         String self = following.self();
         if (router.kind() == Kind.UNUSABLE) {
             return Stream.of(new Finding(
@@ -85,6 +88,8 @@ public final class AddressFindings {
         return Stream.ofNullable(following.standings().get(router.address()))
                 .filter(standing -> standing.lag().latest() == Following.Comparison.BEHIND
                         && !standing.lag().missing().isEmpty())
+                .filter(standing -> standing.owner() != null
+                        || isMeantToServe(standing.lag().missing(), world))
                 .map(standing -> new Finding(
                         Code.PORTS_SILENT,
                         self,
@@ -92,6 +97,22 @@ public final class AddressFindings {
                         List.of(
                                 "docker ps   # on " + self + ": does the task run?",
                                 "sysctl net.ipv4.ip_forward   # must be 1; also check the firewall")));
+    }
+
+    /** A global service may be kept from some nodes on purpose. A worker can't tell, so the managers report its faults. */
+    private static boolean isMeantToServe(Collection<Integer> ports, World world) {
+        return !world.engine().is(SwarmState.WORKER) && !ports.stream().allMatch(port -> isKeptAway(port, world));
+    }
+
+    private static boolean isKeptAway(int port, World world) {
+        Set<String> ids = world.value(new Question.Services()).stream()
+                .flatMap(all -> all.services().stream())
+                .filter(service -> service.ports().contains(new SwarmService.PublishedPort("tcp", port, false)))
+                .map(SwarmService::id)
+                .collect(Collectors.toSet());
+        return !ids.isEmpty()
+                && world.memory().tasks().services().stream()
+                        .noneMatch(service -> ids.contains(service.spec().id()) && service.fits(world.nodeId()));
     }
 
     private static Stream<Finding> ofLabel(String service, String label, Set<String> allowed) {

@@ -75,11 +75,18 @@ public final class DataFindings {
         List<Finding> all = new ArrayList<>();
         for (TaskMap.Service service : map.services()) {
             Homes homes = map.homes(service);
+            if (homes.left().size() == 1
+                    && !map.runs(service)
+                    && isTiedTo(service.spec(), homes.left().getFirst())) {
+                // It is on its way back.
+                all.add(waiting(service.spec(), homes.left().getFirst(), map));
+                continue;
+            }
             if (!homes.left().isEmpty()) {
                 all.add(moved(service.spec(), homes, map));
             }
             if (waits(service, map) && !notAway.containsAll(homes.current())) {
-                all.add(waiting(service.spec(), homes.current().getFirst()));
+                all.add(waiting(service.spec(), homes.current().getFirst(), map));
             } else if (service.spec().isPinned()) {
                 all.add(pinned(service.spec()));
             }
@@ -171,7 +178,14 @@ public final class DataFindings {
                                 && (service.fits(node.id()) || homes.contains(node.host())));
     }
 
-    private static Finding waiting(SwarmService spec, String home) {
+    private static boolean isTiedTo(SwarmService spec, String host) {
+        return hostRules(spec).contains(SwarmService.constraintFor(host));
+    }
+
+    private static Finding waiting(SwarmService spec, String home, TaskMap map) {
+        List<String> remedy = new ArrayList<>(makeAvailable(home, map));
+        remedy.add("or start it elsewhere without its data:");
+        remedy.add(update(spec, hostRules(spec), abandon(List.of(home))));
         return new Finding(
                 Code.WAITS_FOR_HOST,
                 spec.name(),
@@ -179,9 +193,7 @@ public final class DataFindings {
                         + (spec.isPinned()
                                 ? " Holdfast has pinned it there, which costs its docker service rollback. A docker stack deploy removes the pin."
                                 : ""),
-                List.of(
-                        "bring " + home + " back, or start it elsewhere without its data:",
-                        update(spec, hostRules(spec), abandon(List.of(home)))));
+                remedy);
     }
 
     /** Docker's CLI may restart a service with any update, so each way out ties it. */
@@ -189,21 +201,19 @@ public final class DataFindings {
         String old = String.join(", ", homes.left());
         List<String> remedy = new ArrayList<>();
         String stay = "";
-        List<String> inTheWay = List.of();
+
         if (homes.current().size() == 1) {
             String home = homes.left().getFirst();
-            boolean goesBack = hostRules(spec).contains(SwarmService.constraintFor(home));
+
             remedy.add("to go back to the data on " + home + ", without what was written since:");
             remedy.addAll(makeAvailable(home, map));
-            if (goesBack) {
-                inTheWay = hostRules(spec);
-            } else {
-                remedy.add(update(spec, hostRules(spec), tie(home, map)));
-            }
-            stay = hostRules(spec).equals(inTheWay) ? tie(homes.current().getFirst(), map) : "";
+
+            remedy.add(update(spec, hostRules(spec), tie(home, map)));
+
+            stay = hostRules(spec).isEmpty() ? tie(homes.current().getFirst(), map) : "";
         }
         remedy.add("to go on without the data on " + old + ":");
-        remedy.add(update(spec, inTheWay, stay + abandon(homes.left())));
+        remedy.add(update(spec, List.of(), stay + abandon(homes.left())));
         return new Finding(
                 Code.DATA_LEFT_BEHIND,
                 spec.name(),
@@ -219,7 +229,7 @@ public final class DataFindings {
                 .findFirst()
                 .map(node ->
                         node.active() ? List.<String>of() : List.of("docker node update --availability active " + host))
-                .orElse(List.of("first bring " + host + " back"));
+                .orElse(List.of("bring " + host + " back"));
     }
 
     /** {@return the constraints that hold it where it is} */

@@ -38,6 +38,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The manager a and the workers b and c, which hear each other. At first a holds the address. */
 class AddressPolicyTest {
+    private List<String> constraints = List.of();
+
     private static final String VIP = "10.0.0.70";
 
     private final Node a = new Node("a", 1);
@@ -124,7 +126,7 @@ class AddressPolicyTest {
         List<PublishedPort> ports =
                 List.of(new PublishedPort("tcp", 80, ingress), new PublishedPort("tcp", 443, ingress));
         SwarmService web = new SwarmService(
-                "s", "web", replicas, labels, ports, 1, false, false, false, SwarmService.Template.of(List.of()));
+                "s", "web", replicas, labels, ports, 1, false, false, false, SwarmService.Template.of(constraints));
         a.scene.fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(web), List.of(tasks), true)));
     }
 
@@ -167,6 +169,15 @@ class AddressPolicyTest {
         assertThat(pass(8)).isEqualTo("FIT FIT FIT");
         assertThat(pass(4)).isEqualTo(expected);
         assertThat(a.findings().contains(Code.PORTS_SILENT)).isEqualTo(expected.startsWith("OUTDONE"));
+    }
+
+    @Test
+    void aHostThatAServiceIsKeptFromGivesWayWithoutAWarning() {
+        constraints = List.of("node.labels.edge==true");
+        service(SwarmService.GLOBAL, false, Map.of());
+        a.open = "-";
+        assertThat(pass(12)).isEqualTo("OUTDONE FIT FIT");
+        assertThat(a.findings()).isEmpty();
     }
 
     @ParameterizedTest

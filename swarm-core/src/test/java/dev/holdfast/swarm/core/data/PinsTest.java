@@ -80,10 +80,9 @@ class PinsTest {
         assertThat(shop.finding(Code.DATA_NOT_PINNED)).isEmpty();
 
         shop.constraints.add("node.hostname==host3");
-        assertThat(shop.runsOn("").look().finding(Code.DATA_LEFT_BEHIND))
-                .contains(
-                        "active host3\nto go on",
-                        "--constraint-rm node.hostname==host3 --constraint-add node.hostname==host2");
+        assertThat(shop.runsOn("").look().finding(Code.WAITS_FOR_HOST))
+                .contains("--availability active host3", "--constraint-rm node.hostname==host3");
+        assertThat(shop.finding(Code.DATA_LEFT_BEHIND)).isEmpty();
     }
 
     @Test
