@@ -208,7 +208,11 @@ public final class ClusterFindings {
                         String.join(" and ", leaders.values())
                                 + " each say that they lead this Swarm. An old leader stops that within a minute."
                                 + " Otherwise the Swarm is split and its tasks may run twice",
-                        "docker node ls   # on each of them; if both still lead, keep one, and let the other leave and join again");
+                        """
+                        docker node ls   # on each of them; if both still lead, keep the one with more nodes
+                        docker service ls; docker secret ls; docker config ls   # on both: what only the other has will be lost
+                        docker swarm leave --force   # on the other, after you have made that again; it stops the tasks there
+                        docker swarm join-token manager   # on the one that you keep; run what it prints on the other""");
             }
         }
     }

@@ -23,7 +23,10 @@ class WitnessProbeTest {
                 .isEqualTo(Witness.Outcome.SELF);
         assertThat(probe.ask(new Witness.Host(Swarms.ip("10.0.0.2")), null))
                 .isEqualTo(new Witness.Answer(
-                        new Witness.Host(Swarms.ip("10.0.0.2")), Witness.Outcome.ANSWERED, "10.0.0.2 answered ARP"));
+                        new Witness.Host(Swarms.ip("10.0.0.2")),
+                        Witness.Outcome.ANSWERED,
+                        "10.0.0.2 answered ARP",
+                        Swarms.ip("10.0.0.2")));
     }
 
     @Test

@@ -136,6 +136,9 @@ final class Claims {
                         .filter(task -> claiming.contains(task.serviceId())
                                 && task.state().equals("running")
                                 && !task.isWanted())
+                        // A node that this leader does not hear gets no order to stop.
+                        .filter(task -> world.nodes().stream()
+                                .anyMatch(node -> node.isReady() && node.id().equals(task.nodeId())))
                         .toList();
     }
 

@@ -107,9 +107,17 @@ public final class Causes {
                 all.stream().filter(causes::containsKey).collect(Collectors.groupingBy(each -> root(each, causes)));
         return all.stream()
                 .filter(each -> !causes.containsKey(each))
-                .map(each -> each.explaining(effects.getOrDefault(each, List.of())))
+                .map(each -> explained(each, effects.getOrDefault(each, List.of())))
                 .sorted(Comparator.comparing(Finding::severity))
                 .toList();
+    }
+
+    /** Each half of a split Swarm takes the other for lost, so its remedies would do harm. */
+    private static Finding explained(Finding cause, List<Finding> effects) {
+        return cause.explaining(
+                cause.code() == Code.TWO_LEADERS
+                        ? effects.stream().map(Finding::withoutRemedy).toList()
+                        : effects);
     }
 
     /** Without a cause, a finding joins an earlier one of its code and subject: the same hook that fails on all hosts is one fault. */

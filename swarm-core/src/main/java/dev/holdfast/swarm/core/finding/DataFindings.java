@@ -163,7 +163,8 @@ public final class DataFindings {
                 "Holdfast has pinned service " + spec.name() + " to "
                         + spec.labels().get(SwarmService.PIN)
                         + ", which has its data, until the repair is over. That costs its docker service rollback. A docker stack deploy removes the pin too early.",
-                List.of());
+                List.of("docker service update --force " + spec.name()
+                        + "   # only if it stays Pending although its host is back"));
     }
 
     private static boolean waits(TaskMap.Service service, TaskMap map) {

@@ -64,6 +64,10 @@ public record Finding(
         return new Finding(code, otherSubject, otherText, remedy, host, remote, effects);
     }
 
+    Finding withoutRemedy() {
+        return new Finding(code, subject, text, List.of(), host, remote, effects);
+    }
+
     Finding explaining(List<Finding> others) {
         return new Finding(code, subject, text, remedy, host, remote, List.copyOf(others));
     }
