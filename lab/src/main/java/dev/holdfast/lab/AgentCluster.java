@@ -26,6 +26,7 @@ public final class AgentCluster {
         } else {
             Host first = agents.getFirst().host();
             if (token.isEmpty()) {
+                agents.getFirst().process().awaitLine("Peers: listening", LIMIT);
                 token = first.exec(AgentProcess.executable().toString(), "token", "-c", file(first));
             }
             setUp(

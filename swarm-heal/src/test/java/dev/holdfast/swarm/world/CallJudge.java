@@ -161,7 +161,10 @@ final class CallJudge {
 
     private boolean costsQuorum(Docker engine, Change change, String subject) {
         Store store = engine.branch.store;
-        int voters = world.raft.voters(engine.branch);
+        int voters = world.engines.stream()
+                .filter(other -> other.doomed)
+                .mapToInt(other -> ~Bits.of(other.host.id))
+                .reduce(world.raft.voters(engine.branch), (left, mask) -> left & mask);
         // The only manager has no vote to spare, and needs none to come back.
         if (store.members() == 1 || world.raft.quorum(engine.branch) == 0) {
             return false;

@@ -37,6 +37,9 @@ final class Docker {
     /** It has begun a join that never ends. */
     boolean joinHangs;
 
+    /** It was told to restart, and still runs. */
+    boolean doomed;
+
     /** It has seen no leader since it started. */
     boolean booting;
 
@@ -174,8 +177,13 @@ final class Docker {
         stopTasks();
         // It tries to start the container before the overlay network is there.
         standaloneRuns = false;
-        restarting = true;
-        supervise();
+        // The command takes a moment, in which the engine still answers and votes.
+        doomed = true;
+        world.time.at(world.time.now() + 2000, () -> {
+            doomed = false;
+            restarting = true;
+            supervise();
+        });
         world.time.at(world.time.now() + takes, () -> {
             restarting = false;
             supervise();

@@ -142,10 +142,11 @@ class SwarmSimulationTest {
         Worlds worlds = playAll(HealMode.GUARDED, SCHEDULES);
         if (FIRST == 1 && SCHEDULES >= USUAL) {
             Set<Action> made = EnumSet.copyOf(worlds.calls.keySet());
-            for (String rare : RARE) {
-                made.addAll(play(Scenario.parse(rare)::withSeed, 12, HealMode.GUARDED)
-                        .calls
-                        .keySet());
+            for (int seed = 1; seed <= 60 && made.size() < Action.values().length; seed++) {
+                for (String rare : RARE) {
+                    Scenario world = Scenario.parse(rare).withSeed(seed);
+                    made.addAll(play(_ -> world, 1, HealMode.GUARDED).calls.keySet());
+                }
             }
             assertThat(made).contains(Action.values());
         }

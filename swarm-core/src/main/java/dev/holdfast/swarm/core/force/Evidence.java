@@ -27,6 +27,7 @@ public final class Evidence {
     public static final Duration URGENT = Duration.ofSeconds(1);
 
     private static final Duration ALERT = Duration.ofSeconds(2);
+    private static final Duration ADDRESSES = Duration.ofSeconds(6);
     private static final Duration QUIET = Duration.ofSeconds(30);
 
     /** Over a bad link one answer in a hundred may arrive. */
@@ -53,13 +54,16 @@ public final class Evidence {
         boolean calm = leader
                 || world.engine().is(SwarmState.WORKER)
                 || !world.memory().everInSwarm();
+        Moment changed = Moment.later(
+                poll.since(),
+                world.answers().to(new Question.Addresses()).map(Timed::since).orElse(poll.since()));
         boolean known = world.answers()
                 .to(new Question.Local())
-                .filter(read -> !read.asked().isBefore(poll.since()))
+                .filter(read -> !read.asked().isBefore(changed))
                 .isPresent();
         Duration every = calm && known ? QUIET : ALERT;
-        List<Need> needs = new ArrayList<>(
-                List.of(new Need(new Question.Local(), every), new Need(new Question.Addresses(), every)));
+        List<Need> needs = new ArrayList<>(List.of(
+                new Need(new Question.Local(), every), new Need(new Question.Addresses(), calm ? ADDRESSES : ALERT)));
         if (leader || world.engine().is(SwarmState.NO_LEADER)) {
             witnesses(world).forEach(witness -> needs.add(new Need(witness, every)));
         }
