@@ -71,7 +71,13 @@ final class CallJudge {
 
     /** A line about a call is on this host's disk now. */
     void journaled(Host host, JsonNode line) {
-        announced.put(host.process, line.has("result") ? null : line);
+        // The result of a force before a crash may come between the lines of a later call.
+        if (line.has("result")) {
+            announced.computeIfPresent(
+                    host.process, (_, open) -> open.path("id").equals(line.path("id")) ? null : open);
+        } else {
+            announced.put(host.process, line);
+        }
         // That one is only a line.
         if (line.path("action").asText().equals("end-rejoin")
                 && line.path("result").asText().equals("success")) {

@@ -200,6 +200,20 @@ public final class DataFindings {
     /** Docker's CLI may restart a service with any update, so each way out ties it. */
     private static Finding moved(SwarmService spec, Homes homes, TaskMap map) {
         String old = String.join(", ", homes.left());
+        if (homes.returned() && homes.current().size() == 1) {
+            String home = homes.current().getFirst();
+            return new Finding(
+                    Code.DATA_LEFT_BEHIND,
+                    spec.name(),
+                    "Service " + spec.name() + " is back with its data on " + home
+                            + ". What it wrote meanwhile is in a volume on " + old + ".",
+                    List.of(
+                            "copy what you need from there, then:",
+                            update(
+                                    spec,
+                                    List.of(),
+                                    (hostRules(spec).isEmpty() ? tie(home, map) : "") + abandon(homes.left()))));
+        }
         List<String> remedy = new ArrayList<>();
         String stay = "";
 

@@ -17,10 +17,11 @@ import java.util.stream.Collectors;
  *
  * @param current where its tasks last ran, sorted. The newest task may be elsewhere, with an empty volume
  * @param left where it ran before it was moved, the earliest first
+ * @param returned whether a heal has brought it back to its first data
  */
-public record Homes(List<String> current, List<String> left) {
+public record Homes(List<String> current, List<String> left, boolean returned) {
 
-    static final Homes NONE = new Homes(List.of(), List.of());
+    static final Homes NONE = new Homes(List.of(), List.of(), false);
 
     private static final Set<String> RAN = Set.of("running", "complete");
 
@@ -34,7 +35,7 @@ public record Homes(List<String> current, List<String> left) {
                 .map(host -> names.getOrDefault(host, host))
                 .distinct()
                 .toList();
-        return new Homes(rename.apply(current), rename.apply(left));
+        return new Homes(rename.apply(current), rename.apply(left), returned);
     }
 
     Homes after(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
@@ -57,7 +58,9 @@ public record Homes(List<String> current, List<String> left) {
             now.addAll(current);
         }
         Set<String> behind = new LinkedHashSet<>(left);
+        boolean back = returned;
         if (!current.containsAll(now)) {
+            back = !returned && !left.isEmpty() && now.contains(left.getFirst());
             // A forced copy of the cluster knows nothing of the tasks that a hidden majority has started.
             boolean overruled = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task.nodeId())));
             // An operator who brings it back has chosen. If a heal did, nobody knows yet of what was written meanwhile.
@@ -72,6 +75,7 @@ public record Homes(List<String> current, List<String> left) {
                 behind.stream()
                         .filter(host -> !now.contains(host) && !spec.abandons(host))
                         .limit(MAX_LEFT)
-                        .toList());
+                        .toList(),
+                back);
     }
 }

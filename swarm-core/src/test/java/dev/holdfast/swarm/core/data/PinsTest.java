@@ -209,7 +209,8 @@ class PinsTest {
     @Test
     void whatAnOverruledMajorityWroteElsewhereIsNamed() {
         assertThat(shop.runsOn("m2").look().runsOn("m3").look().finding(Code.DATA_LEFT_BEHIND))
-                .contains("on host2");
+                .contains("back with its data on host3", "in a volume on host2")
+                .doesNotContain("==host2");
     }
 
     @Test
