@@ -1,7 +1,7 @@
 # Holdfast as a container: docker compose -f compose.yaml up -d, on each host. Not as a Swarm service: docs/install.md says why.
 services:
   holdfast:
-    image: holdfast:0.1.0
+    image: holdfast:1.0.0
     container_name: holdfast
     # The agent manages the host's addresses and packets.
     network_mode: host

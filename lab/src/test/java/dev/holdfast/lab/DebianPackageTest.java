@@ -36,8 +36,8 @@ class DebianPackageTest {
 
     @BeforeAll
     static void build() throws IOException {
-        first = build("0.1.0", "one");
-        second = build("0.1.1", "two");
+        first = build("1.0.0", "one");
+        second = build("1.0.1", "two");
     }
 
     private static Path build(String version, String subfolder) throws IOException {
@@ -115,7 +115,7 @@ class DebianPackageTest {
 
     @Test
     void twoPackagesOfOneImageAreTheSame() throws IOException {
-        assertThat(build("0.1.0", "again")).hasSameBinaryContentAs(first);
+        assertThat(build("1.0.0", "again")).hasSameBinaryContentAs(first);
     }
 
     @Test
@@ -312,7 +312,7 @@ class DebianPackageTest {
 
         assertThat(debian.run("dpkg-query", "--show", "--showformat=${Version}", "holdfast")
                         .out())
-                .isEqualTo("0.1.1");
+                .isEqualTo("1.0.1");
         assertThat(debian.run("cat", CONFIG).out()).isEqualTo(config);
         lab.awaitSoleHolder(a, Router.VIP, SOON);
         Await.until("a to answer again", SOON, () -> probe.answering().equals(Optional.of("a")));

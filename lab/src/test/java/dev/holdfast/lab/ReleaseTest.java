@@ -26,7 +26,7 @@ class ReleaseTest {
     private static final String INSTALL = "curl -fsSL " + URL + "/install.sh | sh";
     private static final String CONFIG = "/etc/holdfast/holdfast.conf";
     private static final String OLD = "0.0.9";
-    private static final String NEW = "0.1.0";
+    private static final String NEW = "1.0.0";
 
     @TempDir
     private static Path folder;

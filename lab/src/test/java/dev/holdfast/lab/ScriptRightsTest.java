@@ -168,7 +168,7 @@ class ScriptRightsTest {
         List<String> theirs = results(boot(lab, "a", "keepalived"), "keepalived");
 
         Debian debian = boot(lab, "b", "holdfast");
-        DebianPackageTest.install(debian, DebianPackageTest.build("0.1.0", folder));
+        DebianPackageTest.install(debian, DebianPackageTest.build("1.0.0", folder));
         debian.write("/etc/holdfast/holdfast.conf", CONF);
         List<String> ours = results(debian, "holdfast");
 

@@ -35,7 +35,7 @@ class SwitchFromKeepalivedTest {
 
     @BeforeAll
     static void build() throws IOException {
-        deb = DebianPackageTest.build("0.1.0", folder);
+        deb = DebianPackageTest.build("1.0.0", folder);
         root = DebianRoot.of("trixie", "keepalived", "net-tools");
     }
 

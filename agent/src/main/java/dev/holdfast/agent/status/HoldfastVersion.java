@@ -11,7 +11,7 @@ public final class HoldfastVersion {
 
     private HoldfastVersion() {}
 
-    /** For example {@code 0.1.0}. */
+    /** For example {@code 1.0.0}. */
     public static String current() {
         return CURRENT;
     }

@@ -41,7 +41,7 @@ class ReportTest {
             true,
             new Machine(Instant.parse("2026-11-20T23:00:00Z"), "6.18.1", 2, 0.25),
             1.5,
-            Map.of(Contender.HOLDFAST, "0.1.0", Contender.KEEPALIVED, "2.2.7"),
+            Map.of(Contender.HOLDFAST, "1.0.0", Contender.KEEPALIVED, "2.2.7"),
             List.of(new Result(
                     new GivenFigure(),
                     Map.of(
@@ -59,7 +59,7 @@ class ReportTest {
     @Test
     void theTableHasBothTheRatioTheGoalAndHowItCameOut() {
         assertThat(Table.of(REPORT)).isEqualTo("""
-                holdfast 0.1.0 and keepalived 2.2.7, 2026-11-20T23:00:00Z, kernel 6.18.1, 2 cores, load 0.25 before and 1.50 after (quick: a first impression)
+                holdfast 1.0.0 and keepalived 2.2.7, 2026-11-20T23:00:00Z, kernel 6.18.1, 2 cores, load 0.25 before and 1.50 after (quick: a first impression)
 
                                     holdfast  keepalived  ratio  goal
                 a figure whose title is longer than all its columns, and that must not widen them
@@ -81,7 +81,7 @@ class ReportTest {
         assertThat(json.at("/machine/cores").asInt()).isEqualTo(2);
         assertThat(json.at("/machine/load_before").asDouble()).isEqualTo(0.25);
         assertThat(json.at("/machine/load_after").asDouble()).isEqualTo(1.5);
-        assertThat(json.at("/versions/holdfast").asText()).isEqualTo("0.1.0");
+        assertThat(json.at("/versions/holdfast").asText()).isEqualTo("1.0.0");
         assertThat(json.at("/versions/keepalived").asText()).isEqualTo("2.2.7");
         JsonNode metrics = json.at("/figures/0/metrics");
         assertThat(metrics.at("/0/holdfast/value").asDouble()).isEqualTo(0.5);
