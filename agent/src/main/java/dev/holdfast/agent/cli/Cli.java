@@ -220,7 +220,7 @@ public final class Cli {
         };
     }
 
-    private CommandSpec root() {
+    CommandSpec root() {
         CommandSpec root = CommonOptions.command(
                         "holdfast",
                         "Keeps a virtual IP on exactly one healthy host, and heals a Docker Swarm that lost its quorum.")
@@ -243,7 +243,7 @@ public final class Cli {
             }
             parent.addSubcommand(words.getLast(), command.spec());
         });
-        root.addSubcommand("help", CommonOptions.command("help", "Prints this text."));
+        root.addSubcommand("help", CommonOptions.command("help", "Lists the commands."));
         root.addSubcommand("version", CommonOptions.command("version", "Prints the version."));
         return root;
     }

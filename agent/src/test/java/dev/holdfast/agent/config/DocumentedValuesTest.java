@@ -98,8 +98,9 @@ class DocumentedValuesTest {
     @Test
     void everySettingInASentenceIsAcceptedInSomeSection() throws IOException {
         StringBuilder text = new StringBuilder(Files.readString(Path.of("../README.md")));
-        try (var pages = Files.newDirectoryStream(Path.of("../docs"), "*.md")) {
-            for (Path page : pages) {
+        try (Stream<Path> files = Files.walk(Path.of("../docs"))) {
+            for (Path page :
+                    files.filter(file -> file.toString().endsWith(".md")).toList()) {
                 text.append(Files.readString(page));
             }
         }

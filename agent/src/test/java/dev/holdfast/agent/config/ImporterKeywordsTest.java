@@ -11,23 +11,15 @@ import dev.holdfast.keepalived.Keywords.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** No keyword of keepalived is dropped in silence, and the documents say of each what becomes of it. */
+/** No keyword of keepalived is dropped in silence. */
 class ImporterKeywordsTest {
     /** The keywords of keepalived.conf(5), a line {@code BLOCK KEYWORD} each; of 2.2.7 to 2.4.3. */
     private static final Path MAN_PAGE = Path.of("src/test/resources/keepalived/keywords.txt");
-
-    private static final Path DOCUMENT = Path.of("../docs/keepalived.md");
-    private static final String BEGIN = "<!-- keywords: begin -->\n";
-    private static final String END = "<!-- keywords: end -->";
 
     static List<String> keywordsOfTheManPage() throws IOException {
         return Files.readAllLines(MAN_PAGE).stream()
@@ -95,41 +87,5 @@ class ImporterKeywordsTest {
             case VRRP_SYNC_GROUP -> head + "} vrrp_sync_group G {\n" + line + "}\n";
             default -> head + "} " + title + " {\n" + line + "}\n";
         };
-    }
-
-    /** The table between the marks; {@code -Dgolden.update=true} writes it anew. */
-    @Test
-    void theDocumentHasTheTable() throws IOException {
-        String document = Files.readString(DOCUMENT);
-        int begin = document.indexOf(BEGIN) + BEGIN.length();
-        int end = document.indexOf(END);
-        assertThat(begin).isGreaterThan(BEGIN.length());
-        if (Boolean.getBoolean("golden.update")) {
-            Files.writeString(DOCUMENT, document.substring(0, begin) + table() + document.substring(end));
-            return;
-        }
-        assertThat(document.substring(begin, end)).isEqualTo(table());
-    }
-
-    private static String table() {
-        StringBuilder text = new StringBuilder();
-        for (Block block : Block.values()) {
-            // Keywords that share a fate share a row.
-            Map<String, List<String>> rows = new LinkedHashMap<>();
-            Keywords.all().stream()
-                    .filter(keyword -> keyword.block() == block)
-                    .forEach(keyword -> rows.computeIfAbsent(
-                                    keyword.outcome().phrase() + " | " + keyword.note(), _ -> new ArrayList<>())
-                            .add("`" + keyword.name() + "`"));
-            String title = block == Block.TOP ? "Outside of blocks" : "In `" + block.title() + "`";
-            text.append("### ")
-                    .append(title)
-                    .append("\n\n| keyword | | what becomes of it, or why not |\n| --- | --- | --- |\n");
-            text.append(rows.entrySet().stream()
-                    .map(row -> "| " + String.join(" ", row.getValue()) + " | " + row.getKey() + " |\n")
-                    .collect(Collectors.joining()));
-            text.append("\n");
-        }
-        return text.toString();
     }
 }

@@ -40,27 +40,16 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.RiseFall;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class AgentMetricsTest {
-    private static final Pattern SAMPLE = Pattern.compile("(?m)^((?:holdfast|keepalived)_\\w+)(?:\\{(.*)\\})? \\S+$");
-    private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
-    private static final Pattern ROW = Pattern.compile("(?m)^\\| `((?:holdfast|keepalived)_\\w+)` \\|([^|]*)\\|");
-    private static final Pattern QUOTED = Pattern.compile("`(\\w+)`");
-
     @Test
     void theNamesAndLabelsAreThoseThatDashboardsRelyOn() {
         String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape();
@@ -178,28 +167,8 @@ class AgentMetricsTest {
                 .doesNotContain("keepalived_");
     }
 
-    /** Each row of the page's tables names a metric and its labels: the same as a scrape has, no less and no more. */
-    @Test
-    void everyMetricIsExplainedAndEveryExplainedMetricExists() throws IOException {
-        String scrape = new AgentMetrics(() -> Optional.of(everything()), Optional::empty, () -> true).scrape();
-        Map<String, Set<String>> exposed = new TreeMap<>();
-        SAMPLE.matcher(scrape).results().forEach(sample -> {
-            Set<String> labels = exposed.computeIfAbsent(sample.group(1), _ -> new TreeSet<>());
-            if (sample.group(2) != null) {
-                LABEL.matcher(sample.group(2)).results().forEach(label -> labels.add(label.group(1)));
-            }
-        });
-        Map<String, Set<String>> explained = new TreeMap<>();
-        ROW.matcher(Files.readString(Path.of("../docs/metrics.md"))).results().forEach(row -> {
-            Set<String> labels = new TreeSet<>();
-            QUOTED.matcher(row.group(2)).results().forEach(label -> labels.add(label.group(1)));
-            explained.put(row.group(1), labels);
-        });
-        assertThat(explained).isEqualTo(exposed);
-    }
-
     /** One of everything, so that no family is empty. */
-    private static AgentStatus everything() {
+    static AgentStatus everything() {
         AgentStatus some = status();
         TrackerStatus file = new TrackerStatus("load", TrackerKind.FILE, RiseFall.State.UP, 7, "7");
         return new AgentStatus(

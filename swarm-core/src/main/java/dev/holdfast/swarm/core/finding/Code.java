@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.finding;
 import java.util.Arrays;
 import java.util.Locale;
 
-/** What can be wrong with a host or between hosts. Status, page, doctor and metrics all use these names. */
+/** What can be wrong with a host or between hosts. Status, page, doctor and metrics all use these names, and the reference has the comments. */
 public enum Code {
     /** Two hosts are MASTER of one virtual address. */
     TWO_MASTERS(Severity.ERROR),

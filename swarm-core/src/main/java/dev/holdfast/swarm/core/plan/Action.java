@@ -8,9 +8,9 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The table of all that Holdfast does to Docker. The gate enforces each row. */
+/** The table of all that Holdfast does to Docker. The gate enforces each row. Users read the comments in the reference. */
 public enum Action implements LabelledEnum {
-    /** {@code max-attempts} and {@code backoff} limit it further. */
+    /** Makes this node the only manager, after the quorum is lost. */
     FORCE(
             Call.Force.class,
             Scope.CLUSTER,
@@ -20,6 +20,7 @@ public enum Action implements LabelledEnum {
             Risk.EVICTS_MANAGERS),
 
     // After a force.
+    /** Restarts Docker, if a force has broken its network. */
     RESTART_ENGINE(
             Call.RestartEngine.class,
             Scope.CLUSTER,
@@ -27,6 +28,7 @@ public enum Action implements LabelledEnum {
             Step.BEGINS,
             Risk.STOPS_TASKS,
             Risk.COSTS_A_VOTE),
+    /** Stops the node and forces again, if its overlay network is dead after a force. */
     REVIVE_NETWORK(
             Call.ReviveNetwork.class,
             Scope.CLUSTER,
@@ -34,13 +36,16 @@ public enum Action implements LabelledEnum {
             Step.BEGINS,
             Risk.STOPS_TASKS,
             Risk.EVICTS_MANAGERS),
+    /** Starts the node, if that has left it stopped. */
     START_NODE(
             Call.StartNode.class,
             Scope.CLUSTER,
             new Limit(30, Duration.ofSeconds(2)),
             Step.FINISHES,
             Risk.EVICTS_MANAGERS),
+    /** Starts a container that a restart has left stopped. */
     START_CONTAINER(Call.StartContainer.class, Scope.ENGINE, Limit.perHour(4), Step.FINISHES),
+    /** Starts a service that healing has stopped, if Swarm does not. */
     START_SERVICE(
             Call.StartService.class,
             Scope.ENGINE,
@@ -49,29 +54,43 @@ public enum Action implements LabelledEnum {
             Risk.STARTS_TASKS),
 
     // The kernel.
+    /** Resets stalled connections to a manager that is back. */
     RECONNECT(Call.Reconnect.class, Scope.KERNEL, Limit.perHour(20), Step.BEGINS),
+    /** Deletes a VXLAN link that Docker has left behind. */
     REMOVE_LINK(Call.RemoveLink.class, Scope.KERNEL, Limit.perHour(3), Step.BEGINS),
 
     // This node.
+    /** Takes a manager that has dropped out off the Swarm, to join again. */
     LEAVE(Call.Leave.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.STOPS_TASKS, Risk.COSTS_A_VOTE),
+    /** Joins again. */
     JOIN(Call.Join.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
+    /** Ends a join that hangs. */
     ABORT_JOIN(Call.AbortJoin.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
+    /** Gives the new node the labels of the old one. */
     LABEL(Call.Label.class, Scope.ENGINE, new Limit(6, Duration.ofSeconds(2)), Step.FINISHES),
+    /** Connects a container to its overlay network again. */
     ATTACH(Call.Attach.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
+    /** Only notes that the node is back. */
     END_REJOIN(Call.EndRejoin.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
 
     // Other nodes.
+    /** Makes a manager of a worker. */
     PROMOTE(Call.Promote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
+    /** Makes a worker of a manager that is gone. */
     DEMOTE(Call.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
+    /** Removes the old entry of a node that has joined again. */
     REMOVE(Call.Remove.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
-    /** Only by order. */
+    /** Repeats a change that a force has dropped; only by {@code holdfast dropped --put-back}. */
     PUT_BACK(Call.PutBack.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
 
     // Data.
+    /** Ties services to the hosts with their data. */
     PIN(Call.Pin.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
-    /** It takes its turn, because another host may be relying on the pin. */
+    /** Removes these pins. It takes its turn, because another host may be relying on them. */
     UNPIN(Call.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.FINISHES),
+    /** Pauses a lost node, so that no volume gets two writers when it returns. */
     PAUSE(Call.Pause.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(1)), Step.FINISHES),
+    /** Ends that pause. */
     RESUME(Call.Resume.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(1)), Step.FINISHES),
     ;
 
