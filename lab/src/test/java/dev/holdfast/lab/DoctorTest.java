@@ -286,6 +286,6 @@ class DoctorTest {
         master.restart();
         Await.until("b to be missed still", SOON, () -> master.command("status").contains("b is not responding"));
         master.command("forget", "b");
-        assertThat(master.command("status")).doesNotContain("b is not responding");
+        Await.until("b to be forgotten", SOON, () -> !master.command("status").contains("b is not responding"));
     }
 }
