@@ -182,7 +182,7 @@ class DebianPackageTest {
                 """, """
                 scripts.who { command = ["/usr/bin/sh", "-c", "test $(id -un) = nobody"], user = nobody, interval = 1s }
                 scripts.slow { command = ["/usr/bin/sleep", "900"], user = nobody, interval = 1s, timeout = 1s, weight = -1 }
-                scripts.cgroup { command = ["/usr/bin/sh", "-c", "echo $$ >/sys/fs/cgroup/holdfast-once/cgroup.procs"], interval = 1s }
+                scripts.cgroup { command = ["/usr/bin/sh", "-c", "echo $$ >/sys/fs/cgroup/holdfast-watchdog/cgroup.procs"], interval = 1s }
                 scripts.home { command = ["/usr/bin/test", "-d", "/home/docker/swarm"], interval = 1s }
                 processes.sleeper { process = "sleep" }
                 """));

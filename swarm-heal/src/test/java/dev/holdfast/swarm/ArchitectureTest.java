@@ -64,7 +64,7 @@ class ArchitectureTest {
     void onlyTheExecutorChangesDocker() {
         noClasses()
                 .that()
-                .haveNameNotMatching(".*\\.loop\\.Executor")
+                .haveNameNotMatching(".*\\.loop\\.(Executor|PinWatchdog)")
                 .should()
                 .accessTargetWhere(target(annotatedWith(Changes.class)))
                 .check(CLASSES);

@@ -123,7 +123,7 @@ public final class SwarmSupervisor implements AutoCloseable {
                         container -> once().filter(keeper -> keeper.isFrozen(container))
                                 .isPresent()),
                 new DockerSwarmAdministration(docker, engine),
-                new ThisHost(),
+                new ThisHost(docker.dockerHost()),
                 new TcpManagerProbe(hostAnswers(), rivals),
                 new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),
                 addresses,

@@ -11,8 +11,10 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -29,6 +31,17 @@ public final class ThisHost implements HostGateway {
 
     /** A restarting Docker engine waits up to 10 s for each container, in parallel. */
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
+
+    private final URI dockerHost;
+
+    ThisHost(URI dockerHost) {
+        this.dockerHost = dockerHost;
+    }
+
+    @Override
+    public Watchdog startPinWatchdog() throws IOException {
+        return PinWatchdogProcess.start(dockerHost);
+    }
 
     @Override
     public ApiReply<String> restartEngine(List<String> command) {

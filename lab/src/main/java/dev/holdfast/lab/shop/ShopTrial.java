@@ -29,8 +29,8 @@ public final class ShopTrial {
     private static final Duration LIMIT = Duration.ofMinutes(4);
     /** Three times Swarm's restart delay: a task that is going to move has moved by then. */
     private static final Duration SETTLE = Duration.ofSeconds(15);
-    /** {@code RestartSec} of the unit. */
-    private static final Duration AGENT_RESTART = Duration.ofSeconds(1);
+    /** Longer than Swarm waits before it moves the tasks of lost hosts. */
+    private static final Duration AGENT_RESTART = Duration.ofSeconds(50);
 
     /** Setting up keeps a processor busy. More at once would starve the trials that run. */
     private static final Semaphore SETTING_UP =

@@ -2,6 +2,8 @@ package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.plan.Call;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
@@ -24,4 +26,23 @@ public interface HostGateway {
 
     @Changes
     ApiReply<String> removeLink(int index);
+
+    /**
+     * Starts the process that makes a force's pins if the agent does not, and waits until it is ready.
+     *
+     * @throws IOException if it is not within a minute
+     */
+    @Changes
+    Watchdog startPinWatchdog() throws IOException;
+
+    /** A process that outlives the agent. */
+    interface Watchdog extends AutoCloseable {
+
+        /** Says that the force is sent now. */
+        void arm(List<Call.Tie> pins) throws IOException;
+
+        /** Ends it, unless it is armed. Then it ends by itself. */
+        @Override
+        default void close() {}
+    }
 }

@@ -140,7 +140,11 @@ record DockerApi(EngineClient client, Duration timeout) {
             if (spec == null || item.version() == null) {
                 return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "there is no spec");
             }
+            ObjectNode before = spec.deepCopy();
             change.accept(spec);
+            if (spec.equals(before)) {
+                return new ApiReply.Ok<>("done");
+            }
             long version = orZero(item.version().getIndex());
             return command("POST", path + "/update?version=" + version + options, spec);
         });

@@ -42,6 +42,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Services, tasks and their containers from the engine's HTTP API. */
@@ -94,7 +95,11 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> pin(String serviceId, String host) {
-        return api.update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> addPin(spec, host));
+        Supplier<ApiReply<String>> pin =
+                () -> api.update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> addPin(spec, host));
+        ApiReply<String> reply = pin.get();
+        // The agent and its watchdog may both try. The second finds nothing left to change.
+        return reply instanceof ApiReply.Refused<String> ? pin.get() : reply;
     }
 
     static void addPin(ObjectNode spec, String host) {

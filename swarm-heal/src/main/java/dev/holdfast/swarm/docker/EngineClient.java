@@ -54,7 +54,7 @@ public final class EngineClient {
         this.dockerHost = dockerHost;
     }
 
-    URI dockerHost() {
+    public URI dockerHost() {
         return dockerHost;
     }
 

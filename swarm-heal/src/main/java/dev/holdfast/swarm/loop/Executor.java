@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.loop;
 
+import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The only code that changes Docker. It has one slot, and one way: a line in the journal, a last look, rule and gate again, one call, and a
- * line with the result.
+ * line with the result. Only the pins of a force may be finished for it, by the {@link PinWatchdog}.
  */
 final class Executor {
 
@@ -62,14 +63,7 @@ final class Executor {
     /** Carries out what the gate has admitted. Blocks, for some minutes at most. {@return how it ended} */
     History.Entry run(Rule rule, Plan.Act admitted) {
         long id = ports.random().nextLong();
-        Plan plan;
-        try {
-            plan = lastLook(rule, journal.begin(id, admitted));
-        } catch (IOException e) {
-            plan = new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
-        } catch (RuntimeException e) {
-            plan = new Plan.Refuse(Reason.CALL_FAILED, e.toString());
-        }
+        Plan plan = pins(admitted).isEmpty() ? prepare(rule, id, admitted) : prepareWithWatchdog(rule, id, admitted);
         History.Entry entry = world.get()
                 .history()
                 .running()
@@ -89,6 +83,39 @@ final class Executor {
         // The engine goes on with a call that nobody waits for.
         Result failed = Thread.currentThread().isInterrupted() ? Result.UNKNOWN : Result.FAILURE;
         return journal.end(entry, reply instanceof ApiReply.Ok<String> ? Result.SUCCESS : failed, reply.text());
+    }
+
+    private static List<Call.Tie> pins(Plan plan) {
+        return plan instanceof Plan.Act act && act.call() instanceof Call.Force force ? force.pins() : List.of();
+    }
+
+    /** The watchdog takes seconds to start, so that comes before the last look. An operator's order does without one. */
+    private Plan prepareWithWatchdog(Rule rule, long id, Plan.Act admitted) {
+        try (HostGateway.Watchdog watchdog = ports.host().startPinWatchdog()) {
+            Plan plan = prepare(rule, id, admitted);
+            if (plan instanceof Plan.Act && !Thread.currentThread().isInterrupted()) {
+                watchdog.arm(pins(plan));
+            }
+            return plan;
+        } catch (IOException | RuntimeException e) {
+            return admitted.reason() == Reason.ORDERED
+                            && world.get().history().running().isEmpty()
+                    ? prepare(rule, id, admitted)
+                    : new Plan.Refuse(Reason.NO_PIN_WATCHDOG, e.toString());
+        }
+    }
+
+    private Plan prepare(Rule rule, long id, Plan.Act admitted) {
+        try {
+            Plan plan = lastLook(rule, journal.begin(id, admitted));
+            return pins(admitted).isEmpty() && !pins(plan).isEmpty()
+                    ? new Plan.Refuse(Reason.STALE_EVIDENCE, "a service needs a pin now")
+                    : plan;
+        } catch (IOException e) {
+            return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
+        } catch (RuntimeException e) {
+            return new Plan.Refuse(Reason.CALL_FAILED, e.toString());
+        }
     }
 
     /** {@return the act that is in the journal, if it may be done this instant; otherwise why not} */

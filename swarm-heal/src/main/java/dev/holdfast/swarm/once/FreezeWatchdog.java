@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.once;
 
-import java.io.File;
+import dev.holdfast.swarm.host.Detached;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
@@ -20,12 +20,6 @@ final class FreezeWatchdog implements AutoCloseable {
     static final String SCRIPT = """
             set -f
             trap '' HUP INT TERM PIPE
-            if [[ $INVOCATION_ID ]]; then
-              # systemd kills what a service leaves behind, and this must outlive the agent.
-              for tree in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
-                [[ -e $tree/cgroup.procs ]] && mkdir -p $tree/holdfast-once && echo $$ >$tree/holdfast-once/cgroup.procs
-              done
-            fi
             agent=1 until=0 groups=() line=
             while [[ $agent || ${#groups[@]} != 0 ]]; do
               if [[ $agent ]]; then
@@ -99,9 +93,7 @@ final class FreezeWatchdog implements AutoCloseable {
         failed = process != null && !process.isAlive();
         try {
             if (process == null || failed) {
-                // Use a new session, so that signals to the agent's session do not reach it.
-                process = new ProcessBuilder("setsid", "bash", "-c", script, NAME, owner)
-                        .directory(new File("/"))
+                process = Detached.process(List.of("bash", "-c", script, NAME, owner))
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                         .redirectError(ProcessBuilder.Redirect.DISCARD)
                         .start();

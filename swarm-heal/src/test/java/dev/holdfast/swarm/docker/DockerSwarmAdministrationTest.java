@@ -271,6 +271,10 @@ class DockerSwarmAdministrationTest {
         answer("/nodes/w1", 200, """
         {"Version":{"Index":1},"Spec":{"Labels":{"%s":"true"},"Availability":"%s"}}""".formatted(label, before));
         administration.hold("w1", hold);
+        if (label.equals("a") && before.equals(after)) {
+            assertThat(requests).containsExactly("GET /nodes/w1 ");
+            return;
+        }
         assertThat(requests.getLast())
                 .contains("\"Availability\":\"" + after)
                 .matches(sent -> sent.contains("holdfast.paused") == labelled);

@@ -24,6 +24,7 @@ import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.Serving;
+import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
@@ -377,14 +378,32 @@ class ReconcilerTest {
         assertThat(asked).hasValue(3);
     }
 
-    @Test
-    void thePinsDoNotWaitForAPollThatHangsSinceTheForce() {
+    private void runsADatabase() {
         var db = new SwarmService(
                 "db", "db", 1, Map.of(), List.of(), 1, false, true, false, SwarmService.Template.of(List.of()));
         var task = new SwarmTask("t", "db", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of());
-        List<Moment> calls = new ArrayList<>();
         rig.methods.put("services", _ -> new ApiReply.Ok<>(List.of(db)));
         rig.methods.put("tasks", _ -> new ApiReply.Ok<>(List.of(task)));
+    }
+
+    @Test
+    void aForceThatNeedsPinsWaitsForItsWatchdog() {
+        runsADatabase();
+        var works = rig.methods.put("startPinWatchdog", _ -> {
+            throw new IllegalStateException("no memory");
+        });
+        rig.run(20).loseLeader().run(120);
+        assertThat(rig.forced).isEmpty();
+        assertThat(journal()).contains(Reason.NO_PIN_WATCHDOG.label());
+        rig.methods.put("startPinWatchdog", works);
+        beforeTheEngineActs(() -> assertThat(rig.watched).containsExactly(new Call.Tie("db", "db", "host1")));
+        assertThat(rig.run(60).forced).hasSize(1);
+    }
+
+    @Test
+    void thePinsDoNotWaitForAPollThatHangsSinceTheForce() {
+        runsADatabase();
+        List<Moment> calls = new ArrayList<>();
         rig.methods.put("pin", _ -> {
             calls.add(rig.clock.moment());
             return new ApiReply.Ok<>("");

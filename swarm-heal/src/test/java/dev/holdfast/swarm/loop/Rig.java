@@ -19,6 +19,7 @@ import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -55,6 +56,7 @@ public final class Rig implements HealListener, Threads {
 
     public final FakeClock clock = new FakeClock();
     public final List<ForceRequest> forced = new ArrayList<>();
+    public final List<Call.Tie> watched = new ArrayList<>();
     public final List<String> heard = new ArrayList<>();
 
     /** The ports of other hosts that accept connections. */
@@ -96,6 +98,7 @@ public final class Rig implements HealListener, Threads {
         methods.put("gossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
         methods.put("readSpecs", _ -> new ApiReply.Ok<>(Set.of()));
         methods.put("setup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
+        methods.put("startPinWatchdog", _ -> (HostGateway.Watchdog) watched::addAll);
         methods.put("lastIndex", _ -> 0L);
         restart().run(1);
     }

@@ -37,6 +37,10 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
         this.time = host.world.time;
         this.startedAt = time.now();
         this.phase = host.random.nextLong(GRID);
+    }
+
+    /** Without this it is the agent's watchdog. */
+    void startAgent() {
         start(() -> {
             agent = host.world.starter.start(this);
             agent.observe(host.has(Fault.Kind.OBSERVE));
@@ -68,7 +72,7 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
 
     /** The place between two steps. */
     void mayCrash() {
-        if (!hasEnded() && host.crashes < MAX_CRASHES && host.world.scenario.has(Scenario.Trait.CRASHES)) {
+        if (this == host.process && host.crashes < MAX_CRASHES && host.world.scenario.has(Scenario.Trait.CRASHES)) {
             int odds = time.work().acts ? 30 : time.now() - host.actedAt < 30_000 ? 300 : 10_000;
             if (host.random.nextInt(odds) == 0) {
                 host.crash();

@@ -27,7 +27,7 @@ final class DataJudge {
     /** Where it last ran in each history that a call has put at risk. */
     private final Map<Debt, Host> owed = new HashMap<>();
 
-    /** For how many seconds in a row each history has had a leader and an agent that could pin. */
+    /** For how many seconds in a row each history has had a leader and a host that could pin. */
     private final Map<Branch, Integer> attended = new HashMap<>();
 
     /** The histories that have had that for long enough. */
@@ -40,7 +40,7 @@ final class DataJudge {
     void second() {
         for (Branch branch : world.raft.branches) {
             Docker root = branch.root;
-            boolean can = root != null && root.isLed() && root.branch == branch && root.host.canAct();
+            boolean can = root != null && root.isLed() && root.branch == branch && root.host.canPin();
             if (attended.merge(branch, 0, (before, _) -> can ? before + 1 : 0) >= 3 || root == null) {
                 pinnable.add(branch);
             }

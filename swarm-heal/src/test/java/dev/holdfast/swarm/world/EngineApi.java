@@ -27,6 +27,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.loop.PinWatchdog;
 import dev.holdfast.swarm.world.CallJudge.Change;
 import java.math.BigInteger;
 import java.util.ArrayList;
@@ -103,7 +104,11 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
 
     private ApiReply<String> change(Change change, String subject, Supplier<ApiReply<String>> effect) {
         process.pass(0);
-        world.calls.call(host, change, subject);
+        if (host.watchdogs.contains(process)) {
+            host.tell("has its watchdog " + change + " " + subject);
+        } else {
+            world.calls.call(host, change, subject);
+        }
         ApiReply<String> reply = host.has(Fault.Kind.REFUSALS) && change != Change.FORCE ? timeout() : effect.get();
         process.passBriefly();
         return reply;
@@ -197,8 +202,27 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     public ApiReply<String> forceNewCluster(ForceRequest request) {
         return change(engine.stopped ? Change.START_NODE : Change.FORCE, "", () -> {
             world.forces.force(host);
+            host.forcedAt = world.time.now();
             return force();
         });
+    }
+
+    @Override
+    public Watchdog startPinWatchdog() {
+        process.pass(1000);
+        return pins -> {
+            AgentProcess own = new AgentProcess(host);
+            EngineApi api = new EngineApi(own);
+            host.watchdogs.add(own);
+            own.start(() -> {
+                try {
+                    new PinWatchdog(api, api, own, own).watch(pins);
+                } catch (InterruptedException e) {
+                    throw new AssertionError(e);
+                }
+                host.watchdogs.remove(own);
+            });
+        };
     }
 
     private ApiReply<String> force() {

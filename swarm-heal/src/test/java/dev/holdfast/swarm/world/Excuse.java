@@ -6,7 +6,7 @@ enum Excuse {
     HIDDEN_QUORUM,
     /** A fault took another vote after the last look. */
     VOTE_LOST_UNSEEN,
-    /** Swarm moved a task after a force, and no agent was there to pin it. */
+    /** Swarm moved a task after a force, while the host that forced was off or stood still. */
     NOBODY_TO_PIN,
     /** The same, where the agent tried and the engine refused. */
     PINS_REFUSED,

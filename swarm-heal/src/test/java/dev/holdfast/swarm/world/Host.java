@@ -4,6 +4,7 @@ import dev.holdfast.swarm.MemoryFiles;
 import dev.holdfast.swarm.core.world.Question;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -26,6 +27,9 @@ final class Host {
     /** Null while no agent runs. */
     AgentProcess process;
 
+    /** The armed pin watchdogs. Only a loss of power kills them. */
+    final List<AgentProcess> watchdogs = new ArrayList<>();
+
     boolean master;
 
     /** For each address since when no better host was heard for it. */
@@ -36,6 +40,9 @@ final class Host {
 
     /** When its agent last wrote of a call, or its engine was forced. */
     long actedAt = Simulation.LONG_AGO;
+
+    /** When its agent last sent a force. */
+    long forcedAt = Simulation.LONG_AGO;
 
     private final Set<Fault.Kind> faults = EnumSet.noneOf(Fault.Kind.class);
     private long pausedUntil;
@@ -80,6 +87,12 @@ final class Host {
         return isAttended() && !has(Fault.Kind.READ_ONLY) && !has(Fault.Kind.REFUSALS);
     }
 
+    /** {@return whether something must pin after its force, whatever has become of the agent} */
+    boolean canPin() {
+        boolean justForced = bootedAt < forcedAt && world.time.now() - forcedAt < 120_000;
+        return canAct() || (justForced && !isPaused() && !has(Fault.Kind.REFUSALS));
+    }
+
     /** {@return whether it may also begin something} */
     boolean mayBegin() {
         return canAct() && !has(Fault.Kind.OBSERVE);
@@ -112,6 +125,8 @@ final class Host {
         }
         if (has(Fault.Kind.POWER)) {
             pausedUntil = 0;
+            watchdogs.forEach(AgentProcess::end);
+            watchdogs.clear();
         } else if (wasOff) {
             bootedAt = world.time.now();
         }
@@ -128,6 +143,7 @@ final class Host {
         } else if (process == null) {
             Arrays.fill(heardAt, world.time.now());
             process = new AgentProcess(this);
+            process.startAgent();
             process.pause(pausedUntil);
         }
     }
@@ -161,6 +177,7 @@ final class Host {
         }
         pausedUntil = Math.max(pausedUntil, until);
         docker.daemon.pause(until);
+        watchdogs.forEach(watchdog -> watchdog.pause(until));
         if (process != null) {
             process.pause(until);
         }

@@ -177,6 +177,27 @@ class SwarmSimulationTest {
         assertThat(Worlds.harm(Scenarios.of(seed, false), GUARDED)).isNull();
     }
 
+    /** The agent ends for good around its force, and a worker could take the services of both managers. */
+    @Test
+    void pinsDoNotDependOnTheAgent() {
+        int byWatchdog = 0;
+        for (int seed = 1; seed <= 12; seed++) {
+            Scenario scenario = Scenario.parse("""
+                    world seed=1 managers=2 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                    address network=1 first=1
+                    service VOLUME hosts=1
+                    service VOLUME hosts=2
+                    service STATELESS hosts=2
+                    POWER at=20 lasts=99999 host=2
+                    AGENT at=77 lasts=99999 host=1
+                    """).withSeed(seed);
+            String story = Worlds.story(scenario, GUARDED);
+            assertThat(Worlds.harm(scenario, GUARDED)).as(story).isNull();
+            byWatchdog += story.contains("has its watchdog PIN") ? 1 : 0;
+        }
+        assertThat(byWatchdog).isPositive();
+    }
+
     @Test
     void aWorldIsTheSameEachTime() {
         for (long seed = 1; seed <= 5; seed++) {

@@ -103,6 +103,7 @@ public enum Reason implements LabelledEnum {
     /** Loopback, unspecified or multicast. */
     ADVERTISE_ADDRESS_UNUSABLE("the advertise address cannot be reached by other hosts"),
     DATA_AT_RISK("a service could start without its data"),
+    NO_PIN_WATCHDOG("the process that keeps services with their data during a force does not start"),
     DATA_UNKNOWN("this agent does not know what ran where, so after a force a service could start without its data"),
     /** The state directory cannot be written: a force would leave no trace and could not be counted. */
     STATE_NOT_SAVED("the state directory cannot be read or written"),

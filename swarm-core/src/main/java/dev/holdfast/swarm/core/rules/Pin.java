@@ -151,6 +151,9 @@ final class Pin implements Rule {
         for (History.Entry entry : history.entries()) {
             if (entry.wasMade() && entry.call() instanceof Call.Pin pin) {
                 pin.ties().forEach(tie -> ids.add(tie.serviceId()));
+            } else if (entry.wasMade() && entry.call() instanceof Call.Force force) {
+                // Its watchdog may have made them.
+                force.pins().forEach(tie -> ids.add(tie.serviceId()));
             } else if (entry.result() == Result.SUCCESS && entry.call() instanceof Call.Unpin unpin) {
                 unpin.ties().forEach(tie -> ids.remove(tie.serviceId()));
             }

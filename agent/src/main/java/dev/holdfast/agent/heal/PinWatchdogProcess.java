@@ -1,0 +1,104 @@
+package dev.holdfast.agent.heal;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import dev.holdfast.agent.log.LogSetup;
+import dev.holdfast.swarm.api.HostGateway;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.docker.EngineClient;
+import dev.holdfast.swarm.host.Detached;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.Threads;
+import dev.holdfast.swarm.loop.PinWatchdog;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Both ends of the process that runs a {@link PinWatchdog}. It writes one byte when it is ready, and then reads its pins as JSON. If its
+ * input ends without any, so does it.
+ */
+final class PinWatchdogProcess implements HostGateway.Watchdog {
+
+    private static final Duration READY_WITHIN = Duration.ofMinutes(1);
+    private static final int READY = 0;
+
+    private final Process process;
+    private boolean armed;
+
+    private PinWatchdogProcess(Process process) {
+        this.process = process;
+    }
+
+    /** @param args the engine's URI */
+    static void main(String[] args) throws IOException, InterruptedException {
+        EngineClient docker = new EngineClient(URI.create(args[0]));
+        PinWatchdog watchdog = new PinWatchdog(
+                new DockerSwarmGateway(docker),
+                new DockerServiceGateway(docker),
+                HealClock.system(),
+                Threads.of(Executors.newVirtualThreadPerTaskExecutor()));
+        ObjectReader reader = new ObjectMapper().readerForListOf(Call.Tie.class);
+        watchdog.warmUp();
+        System.out.write(READY);
+        System.out.flush();
+        byte[] pins = System.in.readAllBytes();
+        if (pins.length > 0) {
+            watchdog.watch(reader.readValue(pins));
+        }
+        LogSetup.flush();
+    }
+
+    static PinWatchdogProcess start(URI dockerHost) throws IOException {
+        // The agent's own Java and options, with its start cache.
+        List<String> command = Arrays.stream(
+                        Files.readString(Path.of("/proc/self/cmdline")).split("\0"))
+                .takeWhile(word -> !word.equals("dev.holdfast.agent.Main"))
+                .collect(Collectors.toCollection(ArrayList::new));
+        command.addAll(List.of(PinWatchdogProcess.class.getName(), dockerHost.toString()));
+        Process process = Detached.process(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        CompletableFuture<Void> limit = CompletableFuture.runAsync(
+                process::destroyForcibly,
+                CompletableFuture.delayedExecutor(READY_WITHIN.toSeconds(), TimeUnit.SECONDS));
+        try {
+            // Java itself may print something first.
+            for (int read; (read = process.getInputStream().read()) != READY; ) {
+                if (read < 0) {
+                    throw new IOException("it ended, or was not ready within a minute; is the memory full?");
+                }
+            }
+        } finally {
+            limit.cancel(false);
+        }
+        return new PinWatchdogProcess(process);
+    }
+
+    @Override
+    public void arm(List<Call.Tie> pins) throws IOException {
+        try (OutputStream input = process.getOutputStream()) {
+            input.write(new ObjectMapper().writeValueAsBytes(pins));
+        }
+        armed = true;
+    }
+
+    @Override
+    public void close() {
+        if (!armed) {
+            process.destroyForcibly();
+        }
+    }
+}
