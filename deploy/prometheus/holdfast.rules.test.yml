@@ -82,33 +82,50 @@ tests:
     interval: 15s
     input_series:
       - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
-        values: 2x4 2x4 3x4
+        values: 2x7 2x7 3x7
       - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
-        values: 2x4 1x4 1x4
+        values: 2x7 1x7 1x7
       # Another network is none of their business.
       - series: holdfast_vrrp_state{job="elsewhere", instance="c:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
-        values: 2x16
+        values: 2x24
     alert_rule_test:
       - alertname: HoldfastTwoMasters
-        eval_time: 1m
+        eval_time: 1m30s
         exp_alerts:
           - exp_labels: {severity: critical, job: holdfast, vrid: "51", family: ipv4}
             exp_annotations:
               summary: "2 hosts are MASTER of virtual router 51 (ipv4)"
               description: "They don't hear each other. Look for a firewall that drops IP protocol 112, and for different passwords or keys: holdfast_vrrp_rejected_total tells."
       - alertname: HoldfastNoMaster
-        eval_time: 1m
+        eval_time: 1m30s
         exp_alerts: []
       - alertname: HoldfastTwoMasters
         eval_time: 2m
         exp_alerts: []
       - alertname: HoldfastNoMaster
-        eval_time: 3m15s
+        eval_time: 5m15s
         exp_alerts:
           - exp_labels: {severity: critical, job: holdfast, vrid: "51", family: ipv4}
             exp_annotations:
               summary: "Nobody is MASTER of virtual router 51 (ipv4)"
               description: "Its addresses are nowhere. holdfast status on any of the hosts tells what keeps them in FAULT."
+
+  - name: a hand-over, then the new MASTER is unplugged; each host is scraped once a minute, at the worst moment
+    interval: 5s
+    input_series:
+      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
+        values: 2x11 1x35 2x47
+      # Its last scrape is at 3m55s. The next one times out 70 s later.
+      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
+        values: 1x22 2x24 _x13 stale
+    promql_expr_test:
+      - expr: count by (alertname, alertstate) (count_over_time(ALERTS{severity="critical"}[8m]))
+        eval_time: 8m
+        exp_samples:
+          - labels: '{alertname="HoldfastNoMaster", alertstate="pending"}'
+            value: 1
+          - labels: '{alertname="HoldfastTwoMasters", alertstate="pending"}'
+            value: 1
 
   - name: a fault, a conflict, a tracker
     interval: 15s
@@ -427,3 +444,60 @@ tests:
             exp_annotations:
               summary: "No container is ready for 10.0.0.53"
               description: "holdfast status says what to do."
+
+  - name: two-leaders on two hosts is one alert, once it lasts
+    interval: 1m
+    input_series:
+      - series: holdfast_problem{job="holdfast", instance="a:9651", code="two-leaders", severity="error"}
+        values: 1x10
+      - series: holdfast_problem{job="holdfast", instance="b:9651", code="two-leaders", severity="error"}
+        values: 1x10
+    alert_rule_test:
+      - alertname: HoldfastSwarmSplit
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: HoldfastSwarmSplit
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: holdfast}
+            exp_annotations:
+              summary: "The Swarm is split: two managers lead it"
+              description: "Its tasks may run twice. holdfast status names both, and the steps that make them one again."
+
+  - name: alerts-failing on two hosts is one alert, once it lasts
+    interval: 1m
+    input_series:
+      - series: holdfast_problem{job="holdfast", instance="a:9651", code="alerts-failing", severity="warning"}
+        values: 1x10
+      - series: holdfast_problem{job="holdfast", instance="b:9651", code="alerts-failing", severity="warning"}
+        values: 1x10
+    alert_rule_test:
+      - alertname: HoldfastMessagesAtRisk
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: HoldfastMessagesAtRisk
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdfast, code: alerts-failing}
+            exp_annotations:
+              summary: "Holdfast's own messages may not reach you: alerts-failing"
+              description: "holdfast status names the host. There: holdfast alerts test."
+
+  - name: changes-dropped on two hosts is one alert, once it lasts
+    interval: 1m
+    input_series:
+      - series: holdfast_problem{job="holdfast", instance="a:9651", code="changes-dropped", severity="error"}
+        values: 1x10
+      - series: holdfast_problem{job="holdfast", instance="b:9651", code="changes-dropped", severity="error"}
+        values: 1x10
+    alert_rule_test:
+      - alertname: HoldfastError
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: HoldfastError
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: holdfast, code: changes-dropped}
+            exp_annotations:
+              summary: "Holdfast reports an error: changes-dropped"
+              description: "holdfast status on any host says what it is, and what to do."

@@ -25,7 +25,9 @@ groups:
         expr: >-
           count by (job, vrid, family) (holdfast_vrrp_state == 2)
           > max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
-        for: 15s
+        # A lost host keeps its last state until a scrape of it has failed: by default up to 1m and a timeout of 10s.
+        # HoldfastVipConflict is quicker, because the hosts themselves see that.
+        for: 90s
         labels:
           severity: critical
         annotations:
@@ -36,7 +38,8 @@ groups:
         expr: >-
           sum by (job, vrid, family) (holdfast_vrrp_state == bool 2)
           < max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
-        for: 15s
+        # After a hand-over, the new MASTER may be scraped a minute later than the old one.
+        for: 75s
         labels:
           severity: critical
         annotations:
@@ -209,3 +212,31 @@ groups:
         annotations:
           summary: "A node of the Swarm is down, or the services can't be checked"
           description: "holdfast test says which."
+
+      - alert: HoldfastSwarmSplit
+        expr: max by (job) (holdfast_problem{code="two-leaders"}) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The Swarm is split: two managers lead it"
+          description: "Its tasks may run twice. holdfast status names both, and the steps that make them one again."
+
+      - alert: HoldfastMessagesAtRisk
+        expr: max by (job, code) (holdfast_problem{code=~"alerts-failing|alerts-missing"}) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Holdfast's own messages may not reach you: {{ $labels.code }}"
+          description: "holdfast status names the host. There: holdfast alerts test."
+
+      # Every error that lasts, also one that a later version adds.
+      - alert: HoldfastError
+        expr: max by (job, code) (holdfast_problem{severity="error", code!~"two-leaders|configuration-refused"}) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Holdfast reports an error: {{ $labels.code }}"
+          description: "holdfast status on any host says what it is, and what to do."

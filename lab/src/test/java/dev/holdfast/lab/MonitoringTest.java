@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import dev.holdfast.swarm.core.finding.Code;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -43,7 +46,21 @@ class MonitoringTest {
                 .allSatisfy(alert -> assertThat(tests).contains("alertname: " + alert + "\n"));
     }
 
-    /** The tests of the rules compute hours of samples, which takes over half a minute on a busy machine. */
+    @Test
+void everyErrorRaisesAnAlert(@TempDir Path folder) throws IOException {
+ String tests = Stream.of(Code.values()).filter(code -> code.severity() == Code.Severity.ERROR && code.scope() != Code.Scope.DOCTOR)
+   .map(code -> """
+                        - name: %1$s
+                          interval: 1m
+                          input_series: [{series: 'holdfast_problem{job="holdfast", code="%1$s", severity="error"}', values: 1x5}]
+                          promql_expr_test:
+                            - {expr: 'max(ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}
+                        """.formatted(code.label())).collect(Collectors.joining());
+ Path file = Files.writeString(folder.resolve("errors.yml"), "rule_files: [" + RULES + "]\ntests:\n" + tests);
+ assertThat(promtool("test", "rules", file.toString())).contains("SUCCESS");
+}
+
+/** The tests of the rules compute hours of samples, which takes over half a minute on a busy machine. */
     private static String promtool(String... arguments) {
         return Command.run(
                         Duration.ofMinutes(5),
