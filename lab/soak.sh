@@ -141,6 +141,7 @@ soak_faults() {
   local end=$((SECONDS + $1 * 60)) rounds=0 ran log status
   release_tools
   unpack_shop
+  deploy/common/unpack-debian "$native" "$root/target/debian/ntfy" ntfy
   say "dev: building Holdfast"
   build
   while [ $rounds -eq 0 ] || [ $SECONDS -lt $end ]; do

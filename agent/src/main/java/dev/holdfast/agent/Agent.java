@@ -4,6 +4,7 @@ import static dev.holdfast.agent.vrrp.VrrpEngineApi.await;
 
 import dev.holdfast.agent.address.AddressFollower;
 import dev.holdfast.agent.address.ServiceRouters;
+import dev.holdfast.agent.alerts.Alerts;
 import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cluster.ClusterHost;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
@@ -112,6 +113,7 @@ public final class Agent {
     private final RunDir runDir;
     private final Path stateDir;
     private final NotifyHooks notifier = new NotifyHooks(this::scriptsMayForce);
+    private final Alerts alerts = new Alerts();
     private final EventPublisher events = new EventPublisher();
     private final Timeline timeline = new Timeline();
     private final MasterStateTracker mastership = new MasterStateTracker();
@@ -230,6 +232,7 @@ public final class Agent {
                 config.vrrp().instances().size());
         notifier.replaceHooks(NotifyHooks.bySubject(config));
         events.writeTo(config.vrrp().fifo());
+        alerts.apply(config.alerts());
         stateFile = new StateFile(
                 runDir.path(),
                 () -> StateFile.lines(
@@ -253,7 +256,8 @@ public final class Agent {
         // The servers load many classes, and the first advert need not wait for that.
         events.serve(runDir);
         control = ControlServer.open(
-                runDir, ControlCommands.handlers(views, () -> config, engine, swarm, peers, probes, this::reload));
+                runDir,
+                ControlCommands.handlers(views, () -> config, engine, swarm, peers, probes, alerts, this::reload));
         http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages, streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);
@@ -366,6 +370,7 @@ public final class Agent {
         notifier.replaceHooks(NotifyHooks.bySubject(next));
         events.retainSubjects(NotifyHooks.bySubject(next).keySet());
         events.writeTo(next.vrrp().fifo());
+        alerts.apply(next.alerts());
         applySwarmAndPeers(next);
         if (http != null && !before.http().equals(next.http())) {
             http.close();
@@ -418,6 +423,7 @@ public final class Agent {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        alerts.close();
         events.close();
         try {
             Files.deleteIfExists(RunDir.eventSocket(runDir.path()));
@@ -528,6 +534,7 @@ public final class Agent {
                     notifier.totals(),
                     swarm.status().filter(_ -> !swarm.isWithoutDocker()),
                     peers.peersStatus(),
+                    alerts.status(),
                     new AgentStatus.ProcessCounters(
                             reloads.get(),
                             reloadsRefused.get(),

@@ -1,13 +1,11 @@
 package dev.holdfast.lab;
 
-import dev.holdfast.swarm.core.finding.Code;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.lab.Router.Mode;
+import dev.holdfast.swarm.core.finding.Code;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -47,20 +47,22 @@ class MonitoringTest {
     }
 
     @Test
-void everyErrorRaisesAnAlert(@TempDir Path folder) throws IOException {
- String tests = Stream.of(Code.values()).filter(code -> code.severity() == Code.Severity.ERROR && code.scope() != Code.Scope.DOCTOR)
-   .map(code -> """
+    void everyErrorRaisesAnAlert(@TempDir Path folder) throws IOException {
+        String tests = Stream.of(Code.values())
+                .filter(code -> code.severity() == Code.Severity.ERROR && code.scope() != Code.Scope.DOCTOR)
+                .map(code -> """
                         - name: %1$s
                           interval: 1m
                           input_series: [{series: 'holdfast_problem{job="holdfast", code="%1$s", severity="error"}', values: 1x5}]
                           promql_expr_test:
                             - {expr: 'max(ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}
-                        """.formatted(code.label())).collect(Collectors.joining());
- Path file = Files.writeString(folder.resolve("errors.yml"), "rule_files: [" + RULES + "]\ntests:\n" + tests);
- assertThat(promtool("test", "rules", file.toString())).contains("SUCCESS");
-}
+                        """.formatted(code.label()))
+                .collect(Collectors.joining());
+        Path file = Files.writeString(folder.resolve("errors.yml"), "rule_files: [" + RULES + "]\ntests:\n" + tests);
+        assertThat(promtool("test", "rules", file.toString())).contains("SUCCESS");
+    }
 
-/** The tests of the rules compute hours of samples, which takes over half a minute on a busy machine. */
+    /** The tests of the rules compute hours of samples, which takes over half a minute on a busy machine. */
     private static String promtool(String... arguments) {
         return Command.run(
                         Duration.ofMinutes(5),

@@ -94,6 +94,7 @@ public final class Cli {
         commands.put("forget", new ForgetCommand(output));
         commands.put("address allow", new AddressCommand(output, true));
         commands.put("address remove", new AddressCommand(output, false));
+        commands.put("alerts test", new AlertsTestCommand(output));
         commands.put("heal status", new HealStatusCommand(output));
         commands.put("heal observe", new HealPolicyCommand(output, "observe", "Only watches the Swarm."));
         commands.put("heal guarded", new HealPolicyCommand(output, "guarded", "Heals once every witness answers."));
@@ -235,6 +236,7 @@ public final class Cli {
                         group,
                         switch (group) {
                             case "address" -> "Addresses that follow a service.";
+                            case "alerts" -> "Messages for people.";
                             case "heal" -> "Healing of the Swarm.";
                             default -> "Completion in shells.";
                         });

@@ -152,7 +152,11 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "this host has no address on the cluster's interface; name the right one: --interface NAME");
             }
             var _ = client.ask(new PeerRequest.Join(name, details), PeerReply.Done.class);
-            draft.commit(keeps ? ConfigDraft.isPrivate(file) : text.contains("authentication"));
+            draft.commit(
+                    keeps
+                            ? ConfigDraft.isPrivate(file)
+                            : text.contains("authentication")
+                                    || checked.config().alerts().isOn());
             output.out()
                     .println("Joined as " + name + ", with the priority " + details.priority() + ". "
                             + (keeps ? "Kept the settings in " : "Wrote ") + file + ".");
@@ -164,6 +168,11 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
         if (!before.peers().agents().isEmpty()) {
             output.err().println("warning: peers.agents says who counts; it must list this host, on every host");
+        }
+        if (!before.alerts().isOn() && shared.load().alerts().isOn()) {
+            output.err()
+                    .println("warning: this host sends no messages; copy holdfast.alerts from " + client.member()
+                            + " into " + file);
         }
         if (!signed) {
             output.out().println("The adverts are not signed yet. When the last host has joined: sudo holdfast sign");

@@ -6,11 +6,15 @@ import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.ClusterStatusText;
 import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.HostStatusText;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
@@ -29,6 +33,8 @@ record StatusCommand(Output output) implements Subcommand {
                 .addOption(CommonOptions.flag(
                         "--all", "all hosts (the default for text); with --json, the status of each"))
                 .addOption(CommonOptions.flag("--json", "the same as /api/v1/status"))
+                .addOption(CommonOptions.flag(
+                        "--check", "exit with 1 if there is an error on any host, or on HOST; warnings don't count"))
                 .addOption(CommonOptions.flag("--watch", "refreshes every second until Ctrl-C; needs a terminal"))
                 .addOption(CommonOptions.runDir());
     }
@@ -38,17 +44,20 @@ record StatusCommand(Output output) implements Subcommand {
         if (parsed.hasMatchedOption("--watch")) {
             return watch(parsed);
         }
+        View view = view(parsed);
         if (parsed.hasMatchedOption("--json")) {
-            output.json(json(parsed));
+            output.json(view.report());
         } else {
-            output.text(text(parsed));
+            output.text(view.text().get());
         }
-        return ExitCode.DONE;
+        boolean hasError = view.problems().stream().anyMatch(found -> found.severity() == Code.Severity.ERROR);
+        return hasError && parsed.hasMatchedOption("--check") ? ExitCode.FAILED : ExitCode.DONE;
     }
 
     private ExitCode watch(ParseResult parsed) {
-        if (parsed.hasMatchedOption("--json")) {
-            throw new ParameterException(parsed.commandSpec().commandLine(), "--watch does not work with --json");
+        if (parsed.hasMatchedOption("--json") || parsed.hasMatchedOption("--check")) {
+            throw new ParameterException(
+                    parsed.commandSpec().commandLine(), "--watch does not work with --json or --check");
         }
         if (!output.terminal().isPresent()) {
             return output.failed("--watch needs a terminal");
@@ -56,7 +65,7 @@ record StatusCommand(Output output) implements Subcommand {
         do {
             String text;
             try {
-                text = text(parsed);
+                text = view(parsed).text().get();
             } catch (ControlException e) {
                 // The agent may be restarting.
                 text = "holdfast: " + e.getMessage() + "\n";
@@ -68,16 +77,21 @@ record StatusCommand(Output output) implements Subcommand {
         return ExitCode.DONE;
     }
 
-    private static Record json(ParseResult parsed) throws ControlException {
-        String host = parsed.matchedPositionalValue(0, THIS_HOST);
-        return parsed.hasMatchedOption("--all") ? clusterStatus(parsed) : hostStatus(parsed, host);
-    }
+    /** One report, so that the exit status fits what is printed. */
+    private record View(Record report, List<Finding> problems, Supplier<String> text) {}
 
-    private static String text(ParseResult parsed) throws ControlException {
-        String host = parsed.matchedPositionalValue(0, "");
-        return host.isEmpty()
-                ? ClusterStatusText.of(clusterStatus(parsed), Clock.system(ZoneId.systemDefault()))
-                : HostStatusText.of(hostStatus(parsed, host), Clock.system(ZoneId.systemDefault()));
+    private static View view(ParseResult parsed) throws ControlException {
+        Clock clock = Clock.system(ZoneId.systemDefault());
+        boolean noHost = !parsed.hasMatchedPositional(0);
+        boolean allHosts = parsed.hasMatchedOption("--json")
+                ? parsed.hasMatchedOption("--all") || (noHost && parsed.hasMatchedOption("--check"))
+                : noHost;
+        if (allHosts) {
+            ClusterReport all = clusterStatus(parsed);
+            return new View(all, all.problems(), () -> ClusterStatusText.of(all, clock));
+        }
+        HostReport one = hostStatus(parsed, parsed.matchedPositionalValue(0, THIS_HOST));
+        return new View(one, one.problems(), () -> HostStatusText.of(one, clock));
     }
 
     private static ClusterReport clusterStatus(ParseResult parsed) throws ControlException {

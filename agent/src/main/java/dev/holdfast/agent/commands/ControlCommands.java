@@ -1,6 +1,7 @@
 package dev.holdfast.agent.commands;
 
 import dev.holdfast.agent.address.AddressPermit;
+import dev.holdfast.agent.alerts.Alerts;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.ReloadResult;
@@ -66,6 +67,7 @@ public final class ControlCommands {
             SwarmSupervisor swarm,
             PeerChannelWiring peers,
             FirewallProbes probes,
+            Alerts alerts,
             Supplier<ReloadResult> reload) {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
@@ -113,6 +115,7 @@ public final class ControlCommands {
             peers.membership().disallow(InetAddress.ofLiteral(request.address()));
             return new ControlServer.Empty();
         }));
+        commands.put("alerts-test", _ -> alerts.test(config.get().node()));
         commands.put("reload", _ -> Reloaded.of(reload.get()));
         return commands;
     }

@@ -2,6 +2,7 @@ package dev.holdfast.agent.config;
 
 import com.typesafe.config.ConfigList;
 import com.typesafe.config.ConfigValue;
+import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.text.ShellWords;
 import java.util.List;
@@ -42,7 +43,8 @@ final class CommandReader {
         // A PATH search would depend on the environment in which the agent was started.
         if (!program.startsWith("/") || program.endsWith("/")) {
             // Show only the program: the arguments may contain a password.
-            report.fault(FaultReason.MALFORMED, key, program.isEmpty() ? "\"\"" : program, accepted);
+            String shown = program.contains("://") ? ConfigFault.HIDDEN : program;
+            report.fault(FaultReason.MALFORMED, key, program.isEmpty() ? "\"\"" : shown, accepted);
             return Optional.empty();
         }
         if (words.stream().anyMatch(word -> word.indexOf('\0') >= 0)) {

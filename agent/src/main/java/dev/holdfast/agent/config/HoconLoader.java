@@ -28,7 +28,8 @@ import java.util.regex.Pattern;
  * the interfaces and scripts.
  */
 public final class HoconLoader {
-    private static final Pattern SECRET_LINE = Pattern.compile("(?i)pass|secret|\\bkey");
+    private static final Pattern SECRET_LINE = Pattern.compile("(?i)pass|secret|alerts|://|\\bkey");
+    private static final Pattern BARE_URL = Pattern.compile("url\\h*+[=:]\\h*+https?:");
     private static final String NODE = "a name of 1..253 letters, digits, dots, - and _";
 
     private final Map<String, String> environment;
@@ -117,7 +118,8 @@ public final class HoconLoader {
         } catch (com.typesafe.config.ConfigException e) {
             position = KeyPositions.ofOrigin(name, e.origin());
             String faultyText = includes.text(position.file()).orElse(text);
-            accepted = "HOCON" + (mayShow(faultyText, position.line(), e) ? " (" + parserMessage(name, e) + ")" : "");
+            accepted = "HOCON" + (mayShow(faultyText, position.line(), e) ? " (" + parserMessage(name, e) + ")" : "")
+                    + (BARE_URL.matcher(faultyText).find() ? ", with each URL in double quotes" : "");
         } catch (StackOverflowError e) {
             position = Position.of(name);
             accepted = "HOCON (this is nested too deeply)";
@@ -134,7 +136,7 @@ public final class HoconLoader {
                 .skip(Math.max(0, line - 3))
                 .limit(line == 0 ? Long.MAX_VALUE : 4)
                 .anyMatch(candidate -> SECRET_LINE.matcher(candidate).find());
-        return !atPassword && (!(e instanceof Parse) || line > 0);
+        return !atPassword && !String.valueOf(e.getMessage()).contains("://") && (!(e instanceof Parse) || line > 0);
     }
 
     private static String parserMessage(String name, com.typesafe.config.ConfigException e) {
@@ -188,6 +190,7 @@ public final class HoconLoader {
         SwarmConfig swarm = swarmReader.swarm(swarmSection, healSection, swarmWatched, reader.virtualAddresses());
         PeersConfig peers =
                 new PeersReader(report, secretFiles).read(holdfast.section("peers"), reader.virtualAddresses());
+        AlertsConfig alerts = AlertsReader.read(holdfast.secretSection("alerts"), writers);
         holdfast.finish();
         if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {
             report.fault(
@@ -199,7 +202,7 @@ public final class HoconLoader {
         if (vrrpConfig.instances().isEmpty()) {
             report.warn(WarningReason.NO_INSTANCES, vrrp.path("instances"), "no virtual router is configured");
         }
-        return new HoldfastConfig(node, logFormat, httpConfig, vrrpConfig, swarm, managers, peers);
+        return new HoldfastConfig(node, logFormat, httpConfig, vrrpConfig, swarm, managers, peers, alerts);
     }
 
     private static String node(String text) {

@@ -18,6 +18,7 @@ import java.util.List;
  * @param swarm how the agent monitors and heals Docker Swarm
  * @param managers how the agent maintains the Swarm's managers
  * @param peers the channel between the agents
+ * @param alerts where messages for people go
  */
 public record HoldfastConfig(
         String node,
@@ -26,7 +27,8 @@ public record HoldfastConfig(
         VrrpConfig vrrp,
         SwarmConfig swarm,
         ManagersConfig managers,
-        PeersConfig peers) {
+        PeersConfig peers,
+        AlertsConfig alerts) {
 
     /**
      * Whether a script that forces a new Swarm cluster may run: only if Holdfast does not heal, or the file allows it.

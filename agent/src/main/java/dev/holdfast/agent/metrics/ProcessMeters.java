@@ -24,6 +24,14 @@ final class ProcessMeters extends SnapshotMeters<AgentStatus> {
                         row(status.process().reloadsRefused(), "result", "refused")));
         counter(
                 registry,
+                "holdfast.alerts",
+                "Messages delivered, attempts that failed, and messages given up",
+                status -> Stream.of(
+                        row(status.alerts().delivered(), "result", "success"),
+                        row(status.alerts().failed(), "result", "failure"),
+                        row(status.alerts().dropped(), "result", "dropped")));
+        counter(
+                registry,
                 "holdfast.http.refused",
                 "Refused HTTP requests",
                 status -> each(

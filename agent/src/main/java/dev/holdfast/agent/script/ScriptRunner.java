@@ -8,11 +8,14 @@ import dev.holdfast.agent.user.NameService;
 import dev.holdfast.agent.user.User;
 import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -50,6 +53,13 @@ public final class ScriptRunner {
     private ScriptRunner() {}
 
     /**
+     * What a command gets besides its arguments.
+     *
+     * @param text its standard input; short enough for a pipe's buffer, so that writing never blocks
+     */
+    public record Input(String text, Map<String, String> environment) {}
+
+    /**
      * Runs the command on the calling thread; blocks until the process is gone.
      *
      * @param user whom to run it as; empty for the agent's own user
@@ -69,6 +79,19 @@ public final class ScriptRunner {
             Duration timeout,
             Consumer<? super ScriptResult> outcome)
             throws InterruptedException {
+        run(command, new Input("", Map.of()), user, writers, mayForce, timeout, outcome);
+    }
+
+    /** The same, with input. */
+    public static void run(
+            Command command,
+            Input input,
+            Optional<String> user,
+            ScriptWritePolicy writers,
+            boolean mayForce,
+            Duration timeout,
+            Consumer<? super ScriptResult> outcome)
+            throws InterruptedException {
         // Its own thread: a path on a dead mount, or a user in a dead directory service, can block for ever.
         FutureTask<List<String>> preparation = new FutureTask<>(() -> prepare(command, user, writers, mayForce));
         Thread preparer = Thread.ofPlatform().daemon().name("script-start").start(preparation);
@@ -80,7 +103,7 @@ public final class ScriptRunner {
                     preparation.get(Math.max(timeout.toNanos(), MIN_PREPARATION.toNanos()), TimeUnit.NANOSECONDS);
             errors = new StderrTail();
             try (errors) {
-                process = start(line, errors.sink());
+                process = start(line, input, errors.sink());
             }
         } catch (TimeoutException e) {
             outcome.accept(
@@ -145,15 +168,24 @@ public final class ScriptRunner {
         }
     }
 
-    private static Process start(List<String> commandLine, File errors) throws IOException {
+    private static Process start(List<String> commandLine, Input input, File errors) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(commandLine)
                 .directory(new File("/"))
-                .redirectInput(new File("/dev/null"))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(errors);
         builder.environment().keySet().removeAll(AGENT_VARIABLES);
         builder.environment().put("PATH", UnsafeScriptPath.SEARCH_PATH);
-        return builder.start();
+        builder.environment().putAll(input.environment());
+        if (input.text().isEmpty()) {
+            return builder.redirectInput(new File("/dev/null")).start();
+        }
+        Process process = builder.start();
+        try (OutputStream in = process.getOutputStream()) {
+            in.write(input.text().getBytes(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            // It need not read its input.
+        }
+        return process;
     }
 
     private static User user(Optional<String> name) throws IOException {

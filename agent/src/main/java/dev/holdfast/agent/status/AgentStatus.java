@@ -34,6 +34,7 @@ import java.util.stream.Stream;
  * @param hooks the results of the hooks
  * @param swarm empty if the Swarm is not watched
  * @param peers the channel to the other agents
+ * @param alerts what became of the messages
  * @param process the agent's own counters
  * @param timeline recent events, newest first
  * @param serviceRouters those of the allowed addresses
@@ -49,6 +50,7 @@ public record AgentStatus(
         HookCounters.Totals hooks,
         Optional<Healing> swarm,
         PeersStatus peers,
+        AlertStatus alerts,
         ProcessCounters process,
         List<Timeline.Entry> timeline,
         List<InstanceStatus> serviceRouters) {

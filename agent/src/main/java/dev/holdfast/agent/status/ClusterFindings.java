@@ -122,6 +122,7 @@ public final class ClusterFindings {
             }
         }
         checkLeaders();
+        checkAlerts();
         for (SharedAddresses each : SharedAddresses.of(agents)) {
             checkHolders(each);
             checkTransports(each);
@@ -188,6 +189,22 @@ public final class ClusterFindings {
             String text = "the clock of " + agent.name() + " is " + Math.abs(skew) + " s "
                     + (skew > 0 ? "ahead of" : "behind") + " this host's";
             add(Code.CLOCK_SKEW, agent.name(), text, "sudo timedatectl set-ntp true   # on both hosts");
+        }
+    }
+
+    private void checkAlerts() {
+        Map<Boolean, String> hosts = agents.stream()
+                .flatMap(agent -> Stream.ofNullable(agent.status()))
+                .sorted(Comparator.comparing(HostReport::node))
+                .collect(Collectors.groupingBy(
+                        HostReport::sendsAlerts, Collectors.mapping(HostReport::node, Collectors.joining(" and "))));
+        if (hosts.size() > 1) {
+            add(
+                    Code.ALERTS_MISSING,
+                    "alerts",
+                    "alerts are not set on " + hosts.get(false) + ", so no message would tell you of the loss of "
+                            + hosts.get(true),
+                    edit("copy holdfast.alerts to each host, then there: sudo holdfast reload"));
         }
     }
 

@@ -44,6 +44,7 @@ public final class HostFindings {
             WarningReason.SCRIPT_NOT_RUN,
             WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
             WarningReason.KEY_MISSING,
+            WarningReason.SECRET_READABLE,
             WarningReason.USER_MISSING);
 
     private final AgentStatus status;
@@ -67,6 +68,13 @@ public final class HostFindings {
                 .failing()
                 .forEach(hook ->
                         found.add(Code.HOOK_FAILED, hook.subject(), hook.text(), "journalctl -u holdfast | grep hook"));
+        status.alerts()
+                .failing()
+                .forEach((receiver, why) -> found.add(
+                        Code.ALERTS_FAILING,
+                        receiver,
+                        status.node() + " could not send its last message by " + receiver + ": " + why,
+                        "sudo holdfast alerts test"));
         if (!status.process().httpOpen()) {
             found.add(
                     Code.HTTP_CLOSED,

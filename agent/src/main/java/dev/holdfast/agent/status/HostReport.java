@@ -58,6 +58,7 @@ public record HostReport(
 
         @JsonInclude(NON_NULL) SwarmReport.@Nullable Maintenance managers,
         PeersStatus peers,
+        @Nullable AlertStatus alerts,
         AgentStatus.@Nullable ProcessCounters process,
         List<Timeline.Entry> timeline,
         List<String> addresses,
@@ -136,6 +137,11 @@ public record HostReport(
     /** A sync group. */
     public record Group(String name, VrrpState state, Instant since, List<String> members, Hooks hooks) {}
 
+    /** {@return whether it has a receiver for messages} */
+    public boolean sendsAlerts() {
+        return alerts != null && alerts.enabled();
+    }
+
     public static HostReport of(AgentStatus status, List<String> addresses, Map<String, List<String>> interfaces) {
         Map<String, Map<String, Long>> stray = new HashMap<>();
         status.strayRejects().forEach((name, reasons) -> stray.put(name, labelled(reasons)));
@@ -158,6 +164,7 @@ public record HostReport(
                 status.swarm().map(SwarmReport::of).orElse(null),
                 status.swarm().map(SwarmReport.Maintenance::of).orElse(null),
                 status.peers(),
+                status.alerts(),
                 status.process(),
                 status.timeline(),
                 addresses,

@@ -14,7 +14,7 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /** The certificate authorities that this host trusts. The Java in the package has its own list, which lacks those that an operator added. */
-final class HostCertificates {
+public final class HostCertificates {
     /** Of Debian and of RHEL. */
     private static final List<Path> BUNDLES =
             List.of(Path.of("/etc/ssl/certs/ca-certificates.crt"), Path.of("/etc/pki/tls/certs/ca-bundle.crt"));
@@ -26,9 +26,14 @@ final class HostCertificates {
     /** Reads the host's bundle at the first call. */
     static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
         if (loaded == null) {
-            loaded = trustManagers(BUNDLES);
+            loaded = current();
         }
         return loaded;
+    }
+
+    /** Reads the host's bundle now. For rare connections: it takes no memory between them, and a new authority counts at once. */
+    public static TrustManager[] current() throws IOException, GeneralSecurityException {
+        return trustManagers(BUNDLES);
     }
 
     /** Trusts the first of these PEM files that exists, or else Java's own list. */

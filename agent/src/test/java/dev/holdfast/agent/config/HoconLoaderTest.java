@@ -194,7 +194,14 @@ class HoconLoaderTest {
                 new HttpConfig(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), List.of(), false);
         assertThat(loaded.config())
                 .isEqualTo(new HoldfastConfig(
-                        "cube01", LogSetup.Format.TEXT, http, vrrp, swarm, ManagersConfig.defaults(), peers));
+                        "cube01",
+                        LogSetup.Format.TEXT,
+                        http,
+                        vrrp,
+                        swarm,
+                        ManagersConfig.defaults(),
+                        peers,
+                        AlertsConfig.OFF));
         assertThat(loaded.warnings()).isEmpty();
         assertThat(loaded.positions().of("holdfast.vrrp.instances.VI_1.priority"))
                 .isEqualTo(new Position(file.toString(), 13));

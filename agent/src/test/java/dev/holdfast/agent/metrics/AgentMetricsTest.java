@@ -7,6 +7,7 @@ import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.http.HttpRefusal;
 import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.agent.status.AgentStatus;
+import dev.holdfast.agent.status.AlertStatus;
 import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.status.ReportCodec;
@@ -189,6 +190,7 @@ class AgentMetricsTest {
                         new Question.Services(),
                         new ApiReply.Ok<>(new Workload(List.of(), List.of(), true))))),
                 some.peers(),
+                some.alerts(),
                 some.process(),
                 some.timeline(),
                 List.of());
@@ -244,6 +246,7 @@ class AgentMetricsTest {
                         Map.of(PeerRefusal.WRONG_SECRET.label(), 8L),
                         true,
                         false),
+                AlertStatus.OFF,
                 new AgentStatus.ProcessCounters(1, 2, 3, 4, 5, true, Map.of(HttpRefusal.SLOW_READER, 6L)),
                 List.of(),
                 List.of());

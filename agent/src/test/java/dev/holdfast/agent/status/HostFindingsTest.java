@@ -49,6 +49,7 @@ class HostFindingsTest {
                 new HookCounters.Totals(Map.of(), Map.of(), Map.of(), failing),
                 swarm,
                 PeersStatus.OFF,
+                AlertStatus.OFF,
                 new AgentStatus.ProcessCounters(0, 0, 0, 0, 0, httpOpen, Map.of()),
                 List.of(),
                 List.of());

@@ -82,6 +82,8 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         SCRIPT_ADDRESSES_KEEPALIVED,
         /** This process can't read an HMAC key that the agent needs. */
         KEY_MISSING,
+        /** Every user can read the file that holds a secret. */
+        SECRET_READABLE,
         /** This host has no such user. */
         USER_MISSING
     }

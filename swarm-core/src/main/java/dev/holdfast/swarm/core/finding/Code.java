@@ -51,6 +51,10 @@ public enum Code {
     SCRIPT_ADDRESSES_KEEPALIVED(Severity.ERROR, Scope.HOST),
     /** A hook failed when it ran last. */
     HOOK_FAILED(Severity.WARNING, Scope.HOST),
+    /** The last attempt to send a message has failed. */
+    ALERTS_FAILING(Severity.WARNING, Scope.HOST),
+    /** Only some hosts can send messages, so their loss would not be told. */
+    ALERTS_MISSING(Severity.WARNING),
     /** The port for metrics and the page can't be opened. */
     HTTP_CLOSED(Severity.WARNING),
     /** The Swarm has no leader. */

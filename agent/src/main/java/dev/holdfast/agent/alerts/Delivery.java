@@ -1,0 +1,157 @@
+package dev.holdfast.agent.alerts;
+
+import dev.holdfast.agent.alerts.Failure.Reason;
+import dev.holdfast.agent.config.AlertsConfig;
+import dev.holdfast.agent.config.AlertsConfig.Program;
+import dev.holdfast.agent.config.AlertsConfig.Webhook;
+import dev.holdfast.agent.history.Event;
+import dev.holdfast.agent.script.ScriptResult;
+import dev.holdfast.agent.script.ScriptRunner;
+import dev.holdfast.agent.text.JsonCodec;
+import dev.holdfast.agent.track.HostCertificates;
+import dev.holdfast.config.text.Durations;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+
+/** One attempt to deliver a message. */
+final class Delivery {
+    private Delivery() {}
+
+    record Slack(String text) {}
+
+    /** {@return empty if the receiver has taken the message} */
+    static Optional<Failure> attempt(AlertsConfig.Receiver receiver, Message message, Duration timeout)
+            throws InterruptedException {
+        FutureTask<Optional<Failure>> task = new FutureTask<>(() -> switch (receiver) {
+            case Webhook webhook -> post(webhook, message);
+            case Program program -> run(program, message, timeout);
+        });
+        Thread.ofVirtual().name("alert").start(task);
+        try {
+            return task.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            return Optional.of(new Failure(Reason.TIMEOUT, "no answer within " + Durations.format(timeout)));
+        } catch (ExecutionException e) {
+            // Never the exception's own words: they may quote the URL.
+            return Optional.of(
+                    switch (Objects.requireNonNullElse(e.getCause(), e)) {
+                        case UnknownHostException _ ->
+                            new Failure(Reason.UNKNOWN_HOST, "DNS does not find the receiver");
+                        case SSLException _, GeneralSecurityException _ ->
+                            new Failure(
+                                    Reason.TLS,
+                                    "this host does not trust the receiver's certificate, or it speaks no TLS");
+                        default ->
+                            new Failure(Reason.UNREACHABLE, "the receiver can't be reached, or closes the connection");
+                    });
+        } finally {
+            // This closes the socket of a virtual thread, or kills its command.
+            task.cancel(true);
+        }
+    }
+
+    private static Optional<Failure> post(Webhook webhook, Message message)
+            throws IOException, GeneralSecurityException {
+        HttpURLConnection http = open(webhook.url());
+        http.setRequestProperty("Content-Type", "application/json");
+        String body = switch (webhook.format()) {
+            case JSON -> JsonCodec.write(message);
+            case SLACK ->
+                JsonCodec.write(new Slack(message.line(Instant.now())
+                        .replace("&", "&amp;")
+                        .replace("<", "&lt;")
+                        .replace(">", "&gt;")));
+            case NTFY -> {
+                http.setRequestProperty("Content-Type", "text/plain; charset=utf-8");
+                http.setRequestProperty("X-Title", message.title());
+                http.setRequestProperty("X-Tags", message.kind());
+                http.setRequestProperty("X-Priority", message.level() == Event.Level.ERROR ? "high" : "default");
+                yield message.body(Instant.now());
+            }
+        };
+        byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
+        // Otherwise the JDK repeats a POST by itself.
+        http.setFixedLengthStreamingMode(bytes.length);
+        try {
+            try (OutputStream out = http.getOutputStream()) {
+                out.write(bytes);
+            }
+            int status = http.getResponseCode();
+            // Not 404: a proxy says that while the service behind it is down.
+            Reason reason = Set.of(400, 413, 422).contains(status) ? Reason.REJECTED : Reason.HTTP_STATUS;
+            return status / 100 == 2
+                    ? Optional.empty()
+                    : Optional.of(new Failure(
+                            reason,
+                            status < 0 ? "the answer is not HTTP" : "the receiver answers with status " + status));
+        } finally {
+            http.disconnect();
+        }
+    }
+
+    private static HttpURLConnection open(URI url) throws IOException, GeneralSecurityException {
+        HttpURLConnection http = (HttpURLConnection) url.toURL().openConnection(Proxy.NO_PROXY);
+        http.setRequestMethod("POST");
+        http.setDoOutput(true);
+        http.setInstanceFollowRedirects(false);
+        http.setRequestProperty("User-Agent", "holdfast");
+        http.setRequestProperty("Connection", "close");
+        if (url.getUserInfo() != null) {
+            http.setRequestProperty(
+                    "Authorization",
+                    "Basic "
+                            + Base64.getEncoder()
+                                    .encodeToString(url.getUserInfo().getBytes(StandardCharsets.UTF_8)));
+        }
+        if (http instanceof HttpsURLConnection https) {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, HostCertificates.current(), null);
+            https.setSSLSocketFactory(context.getSocketFactory());
+        }
+        return http;
+    }
+
+    private static Optional<Failure> run(Program program, Message message, Duration timeout)
+            throws InterruptedException {
+        // The line begins with our own words, because mail takes a leading ~ for a command.
+        ScriptRunner.Input input = new ScriptRunner.Input(
+                message.line(Instant.now()) + "\n",
+                Map.of(
+                        "HOLDFAST_KIND",
+                        message.kind(),
+                        "HOLDFAST_LEVEL",
+                        message.level().label(),
+                        "HOLDFAST_TEXT",
+                        message.text(),
+                        "HOLDFAST_JSON",
+                        JsonCodec.write(message)));
+        List<ScriptResult> results = new ArrayList<>();
+        ScriptRunner.run(program.command(), input, Optional.empty(), program.writers(), false, timeout, results::add);
+        return results.stream()
+                .filter(result -> !result.success())
+                .map(result -> new Failure(Reason.COMMAND_FAILED, result.describe(), result.errors()))
+                .findFirst();
+    }
+}

@@ -1,0 +1,186 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Messages from real agents to a real ntfy server, behind TLS and a password. */
+@EndToEnd
+@Tag("soak")
+class AlertsTest {
+    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration QUIET = Duration.ofSeconds(12);
+    private static final String FILE = "holdfast.conf";
+    private static final String SECRET = "hush";
+
+    /** {@code ./dev soak} unpacks it. */
+    private static final String NTFY =
+            Path.of("../target/debian/ntfy/usr/bin/ntfy").toAbsolutePath().toString();
+
+    private record Ntfy(Host host) {
+        static Ntfy start(Host host) {
+            host.exec(
+                    SOON,
+                    "sh",
+                    "-c",
+                    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out cert -subj /CN=ntfy -addext subjectAltName=IP:"
+                            + host.address());
+            host.write(
+                    "ntfy.yml",
+                    "{listen-https: ':443', key-file: key, cert-file: cert, auth-file: users, auth-default-access: read-only, visitor-request-limit-burst: 100000}");
+            host.start("ntfy", NTFY, "serve", "-c", "ntfy.yml");
+            Await.until(
+                    "ntfy", SOON, () -> host.succeeds("curl", "-sfk", "--noproxy", "*", "https://127.0.0.1/v1/health"));
+            host.exec(
+                    SOON,
+                    "env",
+                    "NTFY_PASSWORD=" + SECRET,
+                    NTFY,
+                    "user",
+                    "-c",
+                    "ntfy.yml",
+                    "add",
+                    "--role=admin",
+                    "me");
+            return new Ntfy(host);
+        }
+
+        String keys() {
+            return "holdfast.alerts { url = \"https://me:%s@%s/%s\", format = ntfy }\n"
+                    .formatted(SECRET, host.address(), SECRET);
+        }
+
+        List<String> messages(String kind) {
+            return host.exec("curl", "-sf", "--noproxy", "*", "http://127.0.0.1/" + SECRET + "/raw?poll=1&tags=" + kind)
+                    .lines()
+                    .toList();
+        }
+
+        void await(String kind, int count) {
+            Await.untilEqual(
+                    "messages of the kind " + kind, SOON, () -> messages(kind).size(), count);
+        }
+
+        /** Starts an agent whose host trusts only this server. */
+        AgentProcess agent(Host on, String more) {
+            String mount = "mount --bind " + on.write("trusted", host.read("cert"))
+                    + " /etc/ssl/certs/ca-certificates.crt && exec \"$@\"";
+            return AgentProcess.start(
+                    on,
+                    on.read(FILE) + more,
+                    new AgentProcess.Surroundings(List.of("unshare", "--mount", "sh", "-c", mount, "sh"), List.of()));
+        }
+    }
+
+    private static Host setUp(Host host, String arguments) {
+        host.exec(
+                SOON,
+                "sh",
+                "-c",
+                "%s %s --node %s --output %s"
+                        .formatted(
+                                AgentProcess.executable(),
+                                arguments,
+                                host.name(),
+                                host.folder().resolve(FILE)));
+        return host;
+    }
+
+    private static Host join(Host host, AgentProcess member) {
+        return setUp(
+                host,
+                "join " + member.host().address() + " --run-dir run --token-file "
+                        + host.writeSecret("token", member.command("token")));
+    }
+
+    private static void awaitConnected(AgentProcess... agents) {
+        for (AgentProcess agent : agents) {
+            Await.untilEqual(
+                    "the peers of " + agent.host(),
+                    SOON,
+                    () -> agent.status().at("/peers/connected").asInt(),
+                    agents.length - 1);
+        }
+    }
+
+    @Test
+    void joinCopiesTheUrlAndThreeHostsSendOneMessageForOneEvent(Lab lab) {
+        Ntfy ntfy = Ntfy.start(lab.host("ntfy"));
+        AgentProcess a = ntfy.agent(setUp(lab.host("a"), "init --vip " + Router.VIP), ntfy.keys());
+        AgentProcess b = ntfy.agent(join(lab.host("b"), a), "");
+        AgentProcess c = ntfy.agent(join(lab.host("c"), a), "");
+        awaitConnected(a, b, c);
+        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        assertThat(b.host().exec("stat", "-c", "%a", FILE)).isEqualTo("600\n");
+        assertThat(c.tryCommand("alerts", "test").orThrow().err()).isEmpty();
+        Await.holdsFor(
+                "no host to be lost", QUIET, () -> ntfy.messages("host-lost").isEmpty());
+        int moves = ntfy.messages("address-moved").size();
+
+        a.process().signal("KILL");
+        ntfy.await("host-lost", 1);
+        ntfy.await("address-moved", moves + 1);
+
+        // The receiver is away while the host returns.
+        ntfy.host().link().cut();
+        a.restart();
+        Await.until("a failed attempt", SOON, () -> b.cluster().toString().contains("alerts-failing"));
+        ntfy.host().link().mend();
+        ntfy.await("host-back", 1);
+        ntfy.await("address-moved", moves + 2);
+        Await.holdsFor(
+                "no second message",
+                QUIET,
+                () -> Stream.of("host-lost", "host-back", "address-moved")
+                        .map(kind -> ntfy.messages(kind).size())
+                        .toList()
+                        .equals(List.of(1, 1, moves + 2)));
+    }
+
+    @Test
+    void whatKeepsMessagesAwayIsToldAndTheUrlIsNot(Lab lab) {
+        Ntfy ntfy = Ntfy.start(lab.host("ntfy"));
+        AgentProcess a = ntfy.agent(setUp(lab.host("a"), "init --vip " + Router.VIP), "");
+        Host second = join(lab.host("b"), a);
+        AgentProcess b = AgentProcess.start(second, second.read(FILE));
+        awaitConnected(a, b);
+        assertThat(a.tryCommand("alerts", "test").err()).contains("has no receiver");
+
+        a.host().write(FILE, a.host().read(FILE) + ntfy.keys());
+        assertThat(a.tryCommand("reload").orThrow().err()).contains("chmod 600").doesNotContain(SECRET);
+        assertThat(a.tryCommand("alerts", "test").orThrow().err()).contains("alerts are not set on b");
+        assertThat(ntfy.messages("test")).containsExactly("This is a test. Messages from a reach you.");
+        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        assertThat(b.command("status", "--check")).contains("alerts are not set on b");
+
+        // An error on a host without alerts.
+        String good = second.read(FILE);
+        b.reload(good + ntfy.keys().replace("\"", ""));
+        assertThat(a.tryCommand("status", "--check").exit()).isOne();
+        assertThat(a.tryCommand("status", "--check", "--json").exit()).isOne();
+        assertThat(a.tryCommand("status", "--check", "localhost").exit()).isZero();
+        assertThat(a.command("status")).contains("double quotes");
+        ntfy.await("error", 1);
+
+        // This host does not trust the server.
+        b.reload(good + ntfy.keys());
+        Command.Output untrusted = b.tryCommand("alerts", "test");
+        assertThat(untrusted.exit()).isOne();
+        assertThat(untrusted.err()).contains("[tls]");
+        assertThat(b.metric("holdfast_problem", "code", "alerts-failing")).isOne();
+        assertThat(b.metric("holdfast_alerts_total", "result", "failure")).isPositive();
+        for (AgentProcess agent : List.of(a, b)) {
+            assertThat(untrusted.err() + agent.log() + agent.cluster() + agent.metrics())
+                    .doesNotContain(SECRET);
+            assertThat(agent.host()
+                            .run(SOON, "grep", "-r", SECRET, "state", "run")
+                            .exit())
+                    .isOne();
+        }
+    }
+}
