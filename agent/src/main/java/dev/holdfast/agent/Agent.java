@@ -238,7 +238,6 @@ public final class Agent {
                 () -> StateFile.lines(
                         config.vrrp(), transitions::state, transitions::priority, transitions::groupState));
         applyRealTime(config.vrrp().realTime());
-        var _ = engine.limitAnnouncements(config.vrrp().announcementsPerSecond());
         boolean rehearsesFirst = config.vrrp().isBusy();
         if (rehearsesFirst) {
             engine.rehearse(REHEARSALS_UNTIL_COMPILED);
@@ -365,7 +364,6 @@ public final class Agent {
         if (before.vrrp().realTime() != next.vrrp().realTime()) {
             applyRealTime(next.vrrp().realTime());
         }
-        var _ = engine.limitAnnouncements(next.vrrp().announcementsPerSecond());
         trackers.apply(next.vrrp());
         notifier.replaceHooks(NotifyHooks.bySubject(next));
         events.retainSubjects(NotifyHooks.bySubject(next).keySet());

@@ -1,15 +1,10 @@
 package dev.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.config.ConfigLoader;
-import dev.holdfast.agent.config.HoconLoader;
-import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.ConfigFault;
-import dev.holdfast.config.report.ConfigFault.FaultReason;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -18,21 +13,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What the documents show must work as it stands there. */
 class DocumentationTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern HOCON = Pattern.compile("```hocon\\n(.*?)```", Pattern.DOTALL);
-    private static final Pattern KEY = Pattern.compile("`([a-z0-9-]+)`");
-    private static final Pattern COMMA = Pattern.compile(", ");
     private static final Pattern COMMAND_LINE =
             Pattern.compile("(?m)^(?:sudo )?holdfast ([a-z-][^\n]*)$|`(?:sudo )?holdfast ([a-z][^`\n]*)`");
     private static final Pattern SUBCOMMAND = Pattern.compile("(?m)^(?:sudo )?\\./dev (\\w+)");
@@ -54,62 +45,6 @@ class DocumentationTest {
         Path file = Files.writeString(folder.resolve("holdfast.conf"), block);
 
         assertThat(ConfigLoader.loadForCheck(file).config().vrrp().instances()).isNotEmpty();
-    }
-
-    /** The section's heading names it; the refusal of a key that does not exist lists those that do. */
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            http | http
-            vrrp | vrrp
-            vrrp.announce | vrrp.announce
-            vrrp.instances.NAME | vrrp.instances.x
-            vrrp.instances.NAME.addresses[] | vrrp.instances.x.addresses = [{ no-such-key = 1 }], holdfast.vrrp.instances.x
-            vrrp.instances.NAME.announce | vrrp.instances.x.announce
-            vrrp.instances.NAME.unicast | vrrp.instances.x.unicast
-            vrrp.instances.NAME.virtual-mac | vrrp.instances.x.virtual-mac
-            vrrp.instances.NAME.authentication | vrrp.instances.x.authentication
-            vrrp.instances.NAME.authentication.keys.ID | vrrp.instances.x.authentication.keys.1
-            peers | peers
-            peers.secret | peers.secret
-            swarm | swarm
-            swarm.heal | swarm.heal
-            swarm.heal.backoff | swarm.heal.backoff
-            swarm.managers | swarm.managers
-            vrrp.scripts.NAME         | vrrp.scripts.x
-            vrrp.checks.NAME          | vrrp.checks.x.http = "http://localhost/", holdfast.vrrp.checks.x
-            vrrp.files.NAME           | vrrp.files.x
-            vrrp.processes.NAME       | vrrp.processes.x
-            vrrp.instances.NAME.track | vrrp.instances.x.track
-            vrrp.instances.NAME.track.swarm | vrrp.instances.x.track.swarm
-            vrrp.instances.NAME.notify | vrrp.instances.x.notify
-            vrrp.interfaces.NAME | vrrp.interfaces.x
-            vrrp.notify | vrrp.notify
-            vrrp.groups.NAME | vrrp.groups.x
-            vrrp.multicast | vrrp.multicast
-            vrrp.instances.NAME.multicast | vrrp.instances.x.multicast
-            """)
-    void everyKeyIsDocumentedAndEveryDocumentedKeyExists(String section, String path) {
-        String config = "holdfast." + path + ".no-such-key = 1";
-        ConfigException refused = catchThrowableOfType(
-                ConfigException.class, () -> new HoconLoader(Map.of(), () -> "host").load("test.conf", config));
-        ConfigFault unknown = refused.faults().stream()
-                .filter(fault -> fault.reason() == FaultReason.UNKNOWN_KEY)
-                .findFirst()
-                .orElseThrow();
-        String text = read(ROOT.resolve("docs/configuration.md"));
-        String table = text.substring(text.indexOf(": `" + section + "`\n"));
-        List<String> documented = table.lines()
-                .skip(1)
-                .takeWhile(line -> !line.startsWith("## "))
-                .filter(line -> line.startsWith("| `"))
-                .flatMap(line ->
-                        KEY.matcher(line.substring(0, line.indexOf(" |"))).results())
-                .map(key -> key.group(1))
-                .toList();
-
-        assertThat(documented)
-                .containsExactlyInAnyOrderElementsOf(
-                        COMMA.splitAsStream(unknown.accepted()).toList());
     }
 
     @Test

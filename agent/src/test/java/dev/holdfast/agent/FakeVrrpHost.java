@@ -45,7 +45,6 @@ final class FakeVrrpHost implements VrrpEngineApi {
     }
 
     volatile boolean realTime;
-    volatile int announcementsPerSecond;
 
     List<InstanceSpec> specs() {
         return specs;
@@ -88,12 +87,6 @@ final class FakeVrrpHost implements VrrpEngineApi {
     public CompletableFuture<Optional<String>> realTime(boolean wanted) {
         realTime = wanted;
         return CompletableFuture.completedFuture(Optional.empty());
-    }
-
-    @Override
-    public CompletableFuture<Void> limitAnnouncements(int framesPerSecond) {
-        announcementsPerSecond = framesPerSecond;
-        return CompletableFuture.completedFuture(null);
     }
 
     @Override

@@ -348,20 +348,11 @@ final class Converter implements TrackerAndRuleLookup {
         writer.open("vrrp");
         version.ifPresent(number -> writer.put("version", number));
         startupDelay.ifPresent(time -> writer.put("startup-delay", time));
-        protocol.write(writer);
         writeScriptWriters(writer);
-        if (group4.isPresent() || group6.isPresent()) {
-            writer.open("multicast");
-            group4.ifPresent(group -> writer.put("ipv4", group));
-            group6.ifPresent(group -> writer.put("ipv6", group));
-            writer.close();
-        }
-        priorityChanges.ifPresent(flag -> writer.put("notify-priority-changes", flag));
         interfaceDelays.write(writer);
-        garp.write(writer);
-        String globalVersion = version.map(Item::rendered).orElse("2");
-        writer.putSections(
-                "instances", instances, section -> section.write(writer, globalVersion, protocol, garpGroups));
+        InstanceSection.Globals globals = new InstanceSection.Globals(
+                version.map(Item::rendered).orElse("2"), protocol, garp, garpGroups, group4, group6, priorityChanges);
+        writer.putSections("instances", instances, section -> section.write(writer, globals));
         writer.putSections("groups", groups, section -> section.write(writer));
         writer.putSections("scripts", scripts, section -> section.write(writer));
         writer.putSections("files", files, section -> section.write(writer));

@@ -151,8 +151,26 @@ final class GarpOptions {
         }
     }
 
-    /** Writes the block unless it is empty. */
-    void write(HoconWriter writer) {
+    /** Writes an instance's block, unless it is empty. */
+    void write(HoconWriter writer, GarpOptions global) {
+        expandShorthands();
+        global.expandShorthands();
+        global.settings.forEach(settings::putIfAbsent);
+        // In keepalived these follow the global values, and not the instance's.
+        for (String key : List.of("repeat", "delay")) {
+            Item item = global.settings.get(key);
+            if (item != null) {
+                settings.putIfAbsent("lower-priority-" + key, item);
+            }
+        }
+        if (!settings.isEmpty()) {
+            writer.open("announce");
+            writer.putAll(KEYS, settings);
+            writer.close();
+        }
+    }
+
+    private void expandShorthands() {
         extra.filter(wanted -> refresh.filter(r -> !r.isZero() && r.compareTo(wanted.every()) <= 0)
                         .isEmpty())
                 .ifPresent(wanted -> settings.put("refresh", ValueParser.time(wanted.every(), wanted.source())));
@@ -161,12 +179,6 @@ final class GarpOptions {
             settings.putIfAbsent("delay", new Item("0s", source));
             settings.putIfAbsent("refresh", new Item("0s", source));
         });
-        if (settings.isEmpty()) {
-            return;
-        }
-        writer.open("announce");
-        writer.putAll(KEYS, settings);
-        writer.close();
     }
 
     /** One {@code garp_group}: intervals between announcements on some interfaces. */

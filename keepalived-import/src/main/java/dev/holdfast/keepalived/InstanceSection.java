@@ -251,18 +251,23 @@ final class InstanceSection {
         return priority == null ? isMaster() : priority.rendered().equals("255");
     }
 
-    /**
-     * Writes the instance.
-     *
-     * @param globalVersion the version of an instance that names none
-     * @param globalProtocol the protocol options of {@code global_defs}
-     * @param garpGroups intervals between announcements, by interface
-     */
-    void write(HoconWriter writer, String globalVersion, ProtocolOptions globalProtocol, List<GarpGroup> garpGroups) {
+    /** What an instance takes from the rest of the file, unless it has its own setting. */
+    record Globals(
+            String version,
+            ProtocolOptions protocol,
+            GarpOptions garp,
+            List<GarpGroup> garpGroups,
+            Optional<Item> group4,
+            Optional<Item> group6,
+            Optional<Item> priorityChanges) {}
+
+    void write(HoconWriter writer, Globals globals) {
+        ProtocolOptions globalProtocol = globals.protocol();
+        globals.priorityChanges().ifPresent(flag -> settings.putIfAbsent("notify-priority-changes", flag));
         boolean ipv6 = addresses.isIpv6();
         Item ownVersion = ipv6 ? versionOverIpv6(protocol.isStrict(globalProtocol)) : settings.get("version");
         boolean isV3 = ownVersion == null
-                ? ipv6 || globalVersion.equals("3")
+                ? ipv6 || globals.version().equals("3")
                 : ownVersion.rendered().equals("3");
         roundInterval(isV3);
         requireInterfaceAndAddress(isV3);
@@ -311,13 +316,14 @@ final class InstanceSection {
         if (!rules.items().isEmpty()) {
             writer.putList("rules", rules.items());
         }
-        protocol.write(writer);
+        protocol.write(writer, globalProtocol);
         // keepalived accepts signed adverts only from peers.
         transport.write(
                 writer,
                 ipv6 ? IpFamily.IPV6 : IpFamily.IPV4,
                 Stream.concat(addresses.addresses(), excluded.addresses()).toList(),
-                hmac != null || protocol.acceptsPeersOnly(globalProtocol));
+                hmac != null || protocol.acceptsPeersOnly(globalProtocol),
+                ipv6 ? globals.group6() : globals.group4());
         Item router = settings.get("virtual-router-id");
         virtualMac.write(writer, router == null ? "" : router.rendered(), ipv6);
         if (hmac != null) {
@@ -331,9 +337,9 @@ final class InstanceSection {
             writer.close();
         }
         if (own != null) {
-            garpGroups.forEach(group -> group.applyTo(own.rendered().replace("\"", ""), garp));
+            globals.garpGroups().forEach(group -> group.applyTo(own.rendered().replace("\"", ""), garp));
         }
-        garp.write(writer);
+        garp.write(writer, globals.garp());
         if (device != null) {
             tracks.removeOwnInterface(device);
         }

@@ -79,7 +79,7 @@ public final class Keywords {
     private static final String SCHEDULING =
             "scheduling is set in the service's unit (Nice=, CPUAffinity=, LimitRTTIME=)";
     private static final String NO_VMAC_ADDR = "all addresses of an instance are on its one virtual MAC";
-    private static final String NO_MAIL = "no mail is sent; use a notify hook or an alert on the metrics";
+    private static final String NO_MAIL = "no mail is sent; alerts.command can send it";
     private static final String NO_FIREWALL = "no firewall rule is ever made";
     private static final String ONE_PROCESS = "the agent is one process, and its name is fixed";
     private static final String NO_SNMP = "there is no SNMP and no D-Bus; use /metrics or /api/v1/status";
@@ -228,7 +228,7 @@ public final class Keywords {
         carried(all, GLOBAL_DEFS, "announce { repeat = 1, delay = 0s, refresh = 0s }", "vrrp_min_garp");
         partlyCarried(all, GLOBAL_DEFS, EXTRA_IF, "vrrp_garp_extra_if", "vrrp_vmac_garp_intvl");
         carried(all, GLOBAL_DEFS, SAME_WITHOUT_PREFIX, "vrrp_lower_prio_no_advert", "vrrp_higher_prio_send_advert");
-        carried(all, GLOBAL_DEFS, "multicast.ipv4 and multicast.ipv6", "vrrp_mcast_group4", "vrrp_mcast_group6");
+        carried(all, GLOBAL_DEFS, "multicast.group", "vrrp_mcast_group4", "vrrp_mcast_group6");
         carried(all, GLOBAL_DEFS, SAME_WITHOUT_PREFIX, "vrrp_skip_check_adv_addr");
         carried(all, GLOBAL_DEFS, PEERS_ONLY, "vrrp_check_unicast_src");
         partlyCarried(all, GLOBAL_DEFS, STRICT, "vrrp_strict");

@@ -108,7 +108,8 @@ final class ProtocolOptions {
         }
     }
 
-    void write(HoconWriter writer) {
+    void write(HoconWriter writer, ProtocolOptions global) {
+        global.settings.forEach(settings::putIfAbsent);
         writer.putAll(KEYS, settings);
     }
 }

@@ -149,7 +149,12 @@ final class TransportOptions {
      * @param family that of the virtual addresses
      * @param peersOnly whether to accept adverts only from peers; a peer's TTL limit implies this
      */
-    void write(HoconWriter writer, IpFamily family, List<String> virtualAddresses, boolean peersOnly) {
+    void write(
+            HoconWriter writer,
+            IpFamily family,
+            List<String> virtualAddresses,
+            boolean peersOnly,
+            Optional<Item> globalGroup) {
         peers.removeIf(peer -> isUnusable(peer, family));
         if (peers.isEmpty() && faultWithoutPeers != null) {
             diagnostics.fault(
@@ -201,6 +206,9 @@ final class TransportOptions {
         warnIfSet(ttl, "without unicast_peer adverts are multicast, with the TTL 255");
         if (source != null && source.source().label().endsWith("unicast_src_ip")) {
             warnIfSet(source, "without unicast_peer adverts are multicast, as in keepalived; this is their source");
+        }
+        if (group == null) {
+            group = globalGroup.orElse(null);
         }
         if (source != null || group != null) {
             writer.open("multicast");

@@ -233,7 +233,7 @@ final class SwarmTrial {
                   }
                   swarm {
                 docker-host = "%s"
-                heal { policy = %s, hold = %ds, boot-grace = %ds, patience = 0s, backoff { min = 1s, max = 5s } }
+                heal { policy = %s, hold = %ds, boot-grace = %ds, patience = 0s, backoff.max = 5s }
                 %s
                 %s
               }

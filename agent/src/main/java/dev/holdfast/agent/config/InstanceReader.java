@@ -49,9 +49,7 @@ final class InstanceReader {
     private final Map<Router, List<RouterUser>> routers = new HashMap<>();
     private final TransportReader transports;
     private final ProtocolOptionsReader protocolReader;
-    private boolean notifyPriorityChanges;
     private final VirtualMacReader virtualMacs;
-    private AnnounceSpec announcements = AnnounceSpec.DEFAULT;
 
     /** The identity of a virtual router (RFC 9568 section 5.2.3). */
     private record Router(String interfaceName, int virtualRouterId, IpFamily family) {}
@@ -80,11 +78,6 @@ final class InstanceReader {
     VrrpConfig instances(HoconSection vrrp) {
         int defaultVersion = vrrp.integer("version", 2, 3, 2);
         boolean realTime = vrrp.bool("real-time", true);
-        notifyPriorityChanges = vrrp.bool("notify-priority-changes", false);
-        transports.general(vrrp);
-        protocolReader.general(vrrp);
-        AnnounceReader.General announce = AnnounceReader.general(vrrp.section("announce"));
-        announcements = announce.announcements();
         List<InstanceConfig> instances = new ArrayList<>();
         for (HoconSection.Named named : vrrp.named("instances")) {
             NameRules.check(report, named.section().path(), named.name());
@@ -104,7 +97,6 @@ final class InstanceReader {
                 startupDelay,
                 fifo,
                 realTime,
-                announce.perSecond(),
                 priorities.nodes(),
                 vrrp.bool("scripts-may-force", false),
                 linkDelays(vrrp));
@@ -186,12 +178,12 @@ final class InstanceReader {
                     section, Placed.values(addresses), priority, initialState, preemptDelay, auth.password());
         }
         Optional<VirtualMac> virtualMac = virtualMacs.read(section, name, family, virtualRouterId, transport);
-        AnnounceSpec announce = AnnounceReader.ofInstance(section.section("announce"), announcements);
+        AnnounceSpec announce = AnnounceReader.read(section.section("announce"));
         TrackConfig track = trackers.track(section.section("track"));
         priorities.checkFailover(section, track, preempt);
         NotifyConfig hooks = hookReader
                 .read(section.section("notify"))
-                .withPriorityChanges(section.bool("notify-priority-changes", notifyPriorityChanges));
+                .withPriorityChanges(section.bool("notify-priority-changes", false));
         section.finish();
 
         List<RouterUser> routerUsers =

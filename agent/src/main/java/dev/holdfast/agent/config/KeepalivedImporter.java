@@ -193,7 +193,9 @@ public final class KeepalivedImporter {
     }
 
     private static List<ConfigFault> sorted(List<ConfigFault> faults) {
+        // A line of global_defs is checked once for each instance.
         return faults.stream()
+                .distinct()
                 .sorted(Comparator.comparing(ConfigFault::position))
                 .toList();
     }

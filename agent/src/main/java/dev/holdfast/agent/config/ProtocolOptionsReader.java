@@ -14,16 +14,7 @@ import java.util.List;
 final class ProtocolOptionsReader {
     private static final String STRICT = ", because strict is on";
 
-    private static final String V3_CHECKSUM_AS_V2 = "v3-checksum-as-v2";
-
     private final ConfigReport report;
-    private boolean strict;
-    private boolean skipCheckAdvAddr;
-    private boolean lowerPrioNoAdvert = RivalPolicy.USUAL.lowerPriorityNoAdvert();
-    private boolean higherPrioSendAdvert = RivalPolicy.USUAL.higherPrioritySendAdvert();
-    private boolean higherPrioSendAdvertIsSet;
-    private int downTimerAdverts = RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS;
-    private boolean v3ChecksumAsV2;
 
     /**
      * The protocol options of an instance.
@@ -39,37 +30,26 @@ final class ProtocolOptionsReader {
         this.report = report;
     }
 
-    /** Reads the defaults for all instances. */
-    void general(HoconSection vrrp) {
-        strict = vrrp.bool("strict", false);
-        skipCheckAdvAddr = vrrp.bool("skip-check-adv-addr", false);
-        lowerPrioNoAdvert = vrrp.bool("lower-prio-no-advert", lowerPrioNoAdvert);
-        higherPrioSendAdvertIsSet = vrrp.has("higher-prio-send-advert");
-        higherPrioSendAdvert = vrrp.bool("higher-prio-send-advert", higherPrioSendAdvert);
-        downTimerAdverts = downTimerAdverts(vrrp);
-        v3ChecksumAsV2 = vrrp.bool(V3_CHECKSUM_AS_V2, false);
-    }
-
-    private int downTimerAdverts(HoconSection section) {
-        return section.integer("down-timer-adverts", 1, RouterSettings.MAX_DOWN_TIMER_ADVERTS, downTimerAdverts);
-    }
-
     /** Reads the options of one instance. */
     ProtocolOptions read(HoconSection section) {
-        boolean ownStrict = section.bool("strict", strict);
-        boolean skip = section.bool("skip-check-adv-addr", skipCheckAdvAddr);
-        boolean noAdvert = section.bool("lower-prio-no-advert", lowerPrioNoAdvert);
+        boolean strict = section.bool("strict", false);
+        boolean skip = section.bool("skip-check-adv-addr", false);
+        boolean noAdvert = section.bool("lower-prio-no-advert", RivalPolicy.USUAL.lowerPriorityNoAdvert());
         // The RFCs send no advert on hearing a higher priority, so strict mode forbids this option.
-        boolean fallback = higherPrioSendAdvert && (!ownStrict || higherPrioSendAdvertIsSet);
-        boolean sendAdvert = section.bool("higher-prio-send-advert", fallback);
-        if (ownStrict && sendAdvert) {
+        boolean sendAdvert =
+                section.bool("higher-prio-send-advert", RivalPolicy.USUAL.higherPrioritySendAdvert() && !strict);
+        if (strict && sendAdvert) {
             fault(section, "higher-prio-send-advert", "true", "false");
         }
         return new ProtocolOptions(
                 new RivalPolicy(noAdvert, sendAdvert),
-                new ReceiveChecks(ownStrict, skip),
-                downTimerAdverts(section),
-                section.bool(V3_CHECKSUM_AS_V2, v3ChecksumAsV2));
+                new ReceiveChecks(strict, skip),
+                section.integer(
+                        "down-timer-adverts",
+                        1,
+                        RouterSettings.MAX_DOWN_TIMER_ADVERTS,
+                        RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS),
+                section.bool("v3-checksum-as-v2", false));
     }
 
     /** Reports the settings of an instance that strict mode forbids, like keepalived's {@code vrrp_strict}. */

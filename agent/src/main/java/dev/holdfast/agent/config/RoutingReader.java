@@ -28,7 +28,7 @@ final class RoutingReader {
                 return parse.apply(text);
             } catch (IllegalArgumentException e) {
                 throw new HoconSection.OutOfRangeException(
-                        what + " as described in docs/configuration.md: " + e.getMessage());
+                        what + " as described in docs/reference/configuration.md: " + e.getMessage());
             }
         };
     }

@@ -2,7 +2,6 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
-import dev.holdfast.config.text.Durations;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -78,8 +77,7 @@ final class SwarmReader {
     private HealConfig heal(HoconSection heal, Set<InetAddress> vips, boolean isDefaultSocket) {
         HealConfig defaults = HealConfig.defaults();
         HealMode policy = heal.choice("policy", List.of(HealMode.values()), defaults.mode());
-        Duration lowerLimit = Duration.ofMillis(100);
-        Duration hold = heal.duration("hold", lowerLimit, HOUR, defaults.hold());
+        Duration hold = heal.duration("hold", Duration.ofMillis(100), HOUR, defaults.hold());
         String witnessForm = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
         List<HoconSection.Placed<Witness>> witnesses = heal.list("witnesses", witnessForm, text -> {
             Witness witness = Witness.parse(text);
@@ -99,20 +97,8 @@ final class SwarmReader {
             return witness;
         });
         HoconSection backoff = heal.section("backoff");
-        Duration min = backoff.duration("min", lowerLimit, HOUR, defaults.backoffMin());
-        Duration defaultMax = min.compareTo(defaults.backoffMax()) > 0 ? min : defaults.backoffMax();
-        Duration max = backoff.duration("max", lowerLimit, HOUR, defaultMax);
-        if (max.compareTo(min) < 0) {
-            report.fault(
-                    FaultReason.CONFLICT,
-                    backoff.path("max"),
-                    Durations.format(max),
-                    "not less than min, which is " + Durations.format(min));
-            max = min;
-        }
+        Duration max = backoff.duration("max", defaults.backoffMin(), HOUR, defaults.backoffMax());
         backoff.finish();
-        int attempts = heal.integer("max-attempts", 1, 100, defaults.maxAttempts());
-        Duration cooldown = heal.duration("cooldown", Duration.ofSeconds(1), DAY, defaults.cooldown());
         Duration grace = heal.duration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
         Duration patience = heal.duration("patience", Duration.ZERO, DAY, defaults.patience());
         // An engine on a non-default socket has a different systemd unit, or none. A container has no systemctl.
@@ -126,10 +112,8 @@ final class SwarmReader {
                 policy,
                 hold,
                 HoconSection.Placed.values(witnesses),
-                min,
+                defaults.backoffMin(),
                 max,
-                attempts,
-                cooldown,
                 grace,
                 patience,
                 restart);

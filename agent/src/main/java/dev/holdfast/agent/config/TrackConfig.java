@@ -1,10 +1,7 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.TrackerConfig.FileConfig;
-import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -62,7 +59,7 @@ public record TrackConfig(
             case CHECK -> checks;
             case FILE -> files;
             case PROCESS -> processes;
-            case SWARM -> swarm.map(SwarmTracking::tracked).orElse(List.of());
+            case SWARM -> swarm.isPresent() ? List.of(new TrackerReference("health", 0, false)) : List.of();
         };
     }
 
@@ -76,75 +73,11 @@ public record TrackConfig(
      */
     public record TrackerReference(String name, int weight, boolean reverse) {}
 
-    /**
-     * How an instance tracks the health of this Swarm node: {@code track.swarm}.
-     *
-     * @param require the conditions that a healthy node must meet
-     * @param ports TCP ports of this host that must accept a connection, 1..65535
-     * @param rise successes in a row until it counts as up, 1..1000
-     * @param fall failures in a row until it counts as down, 1..1000
-     * @param weight -253..0; 0 means FAULT while down, and then {@code require} must not contain {@link Condition#MANAGER}
-     * @param leaderWeight 0..253, added while this host leads the Swarm; 0 turns this off
-     * @param fromFirstSwarm whether a host that has never been in a Swarm is healthy
-     */
-    public record SwarmTracking(
-            Set<Condition> require,
-            List<Integer> ports,
-            int rise,
-            int fall,
-            int weight,
-            int leaderWeight,
-            boolean fromFirstSwarm) {
-        /** The name of the tracker for this node's health. */
-        public static final String HEALTH = "health";
-
-        /** The name of the tracker that is up while this node is the leader. */
-        public static final String LEADER = "leader";
-
-        /** The settings for {@code swarm = on}. */
-        public static final SwarmTracking ON = new SwarmTracking(
-                EnumSet.of(Condition.DOCKER, Condition.READY, Condition.NOT_DRAINED), List.of(), 2, 3, 0, 0, false);
-
-        /** The settings for {@code swarm = auto}. */
-        public static final SwarmTracking AUTO = new SwarmTracking(ON.require, ON.ports, ON.rise, ON.fall, 0, 0, true);
-
-        /** What can be required. */
-        public enum Condition {
-            /** The engine answers. */
-            DOCKER,
-            /** The node is in a Swarm, and the leader does not list it as down. */
-            READY,
-            /** The node's availability is not {@code drain}. */
-            NOT_DRAINED,
-            /**
-             * The node is a manager of a Swarm that has a leader. This never causes FAULT, because healing a lost quorum
-             * needs a MASTER.
-             */
-            MANAGER;
-
-            /** As it is written in a configuration. */
-            public String label() {
-                return name().toLowerCase(Locale.ROOT).replace('_', '-');
-            }
-        }
-
-        public SwarmTracking {
-            require = Set.copyOf(require);
-            ports = List.copyOf(ports);
-        }
-
-        /** Returns the health tracker, and the leader tracker if it has a weight. */
-        List<TrackerReference> tracked() {
-            List<TrackerReference> tracked = new ArrayList<>(List.of(new TrackerReference(HEALTH, weight, false)));
-            if (leaderWeight > 0) {
-                tracked.add(new TrackerReference(LEADER, leaderWeight, false));
-            }
-            return tracked;
-        }
-
-        /** Returns a copy without the weights, which matter only to instances. */
-        public SwarmTracking withoutWeights() {
-            return new SwarmTracking(require, ports, rise, fall, 0, 0, fromFirstSwarm);
-        }
+    /** How an instance tracks the health of this Swarm node: {@code track.swarm}. */
+    public enum SwarmTracking {
+        /** From the start. */
+        ON,
+        /** From the moment when this host is first seen in a Swarm. */
+        AUTO
     }
 }

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -194,7 +195,6 @@ final class TrackerReader {
 
     private FileConfig file(String name, HoconSection section) {
         Path path = section.required("file", PATH_FORM, TrackerReader::path).orElse(Path.of("/"));
-        Duration interval = section.duration("interval", MIN_DURATION, DAY, FILE_INTERVAL);
         Optional<Integer> initValue = section.optionalInteger("init-value", Integer.MIN_VALUE, Integer.MAX_VALUE);
         boolean overwrite = section.bool("overwrite", false);
         if (overwrite && !section.has("init-value")) {
@@ -203,7 +203,7 @@ final class TrackerReader {
         return new FileConfig(
                 name,
                 path,
-                interval,
+                FILE_INTERVAL,
                 initValue,
                 overwrite,
                 weight(section, TrackerKind.FILE, 1),
@@ -265,9 +265,19 @@ final class TrackerReader {
         List<TrackerReference> files = references(section, TrackerKind.FILE);
         List<TrackerReference> processes = references(section, TrackerKind.PROCESS);
         List<TrackerReference> interfaces = interfaces(section);
-        Optional<SwarmTracking> swarm = SwarmTrackingReader.read(section, swarmWatched, report);
+        Optional<SwarmTracking> swarm =
+                section.scalar("swarm", "auto, on or off", this::swarmTracking).flatMap(tracking -> tracking);
         section.finish();
         return new TrackConfig(scripts, interfaces, checks, files, processes, swarm);
+    }
+
+    private Optional<SwarmTracking> swarmTracking(String text) {
+        return switch (text.toLowerCase(Locale.ROOT)) {
+            case "on", "true", "yes" -> Optional.of(SwarmTracking.ON);
+            case "auto" -> swarmWatched ? Optional.of(SwarmTracking.AUTO) : Optional.empty();
+            case "off", "false", "no" -> Optional.empty();
+            default -> throw new IllegalArgumentException(text);
+        };
     }
 
     private List<TrackerReference> references(HoconSection section, TrackerKind kind) {

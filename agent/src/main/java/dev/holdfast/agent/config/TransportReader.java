@@ -7,10 +7,8 @@ import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Advertisement;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -25,20 +23,9 @@ final class TransportReader {
     private static final int MAX_HOP_LIMIT = 255;
 
     private final ConfigReport report;
-    private final Map<IpFamily, IpAddress> groups = new HashMap<>();
 
     TransportReader(ConfigReport report) {
         this.report = report;
-    }
-
-    /** Reads the default multicast groups from {@code vrrp.multicast}. */
-    void general(HoconSection vrrp) {
-        HoconSection section = vrrp.section("multicast");
-        section.scalar("ipv4", GROUP_FORM, text -> group(text, IpFamily.IPV4))
-                .ifPresent(group -> groups.put(IpFamily.IPV4, group));
-        section.scalar("ipv6", GROUP_FORM, text -> group(text, IpFamily.IPV6))
-                .ifPresent(group -> groups.put(IpFamily.IPV6, group));
-        section.finish();
     }
 
     /**
@@ -64,7 +51,7 @@ final class TransportReader {
         Optional<IpAddress> source = source(keys, family, virtual);
         Optional<IpAddress> group = keys.scalar("group", GROUP_FORM, text -> group(text, family));
         keys.finish();
-        return new Transport.Multicast(source, group.or(() -> Optional.ofNullable(groups.get(family))));
+        return new Transport.Multicast(source, group);
     }
 
     private Transport unicast(HoconSection keys, IpFamily family, Set<IpAddress> virtual) {

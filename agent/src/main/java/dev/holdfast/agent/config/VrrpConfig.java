@@ -23,7 +23,6 @@ import java.util.stream.Stream;
  * @param startupDelay how long after the agent's start all instances only listen
  * @param fifo where each transition is written as a line
  * @param realTime whether the event loop is scheduled in real time where that is permitted
- * @param announcementsPerSecond the limit on announcement frames for all instances together
  * @param nodes the hosts that {@code priorities} names in any instance
  * @param scriptsMayForce whether a script that forces a new Swarm cluster runs although Holdfast heals
  * @param linkDelays by the name of the interface
@@ -35,7 +34,6 @@ public record VrrpConfig(
         Duration startupDelay,
         Optional<Path> fifo,
         boolean realTime,
-        int announcementsPerSecond,
         Set<String> nodes,
         boolean scriptsMayForce,
         Map<String, LinkDelay> linkDelays) {

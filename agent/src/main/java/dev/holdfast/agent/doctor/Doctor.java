@@ -3,6 +3,7 @@ package dev.holdfast.agent.doctor;
 import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.config.TrackConfig;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.ClusterReport;
@@ -265,7 +266,7 @@ public final class Doctor {
                         .anyMatch(root -> Files.exists(Path.of(root, "systemd/system/docker.service")))
                 || config.vrrp().groupedInstances().stream()
                         .flatMap(instance -> instance.track().swarm().stream())
-                        .anyMatch(tracking -> !tracking.fromFirstSwarm());
+                        .anyMatch(TrackConfig.SwarmTracking.ON::equals);
     }
 
     private static boolean answers(Path socket) {

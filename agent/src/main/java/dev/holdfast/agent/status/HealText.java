@@ -39,7 +39,7 @@ public final class HealText {
                 + diagnosis(swarm.diagnosis())
                 + after("Services: ", services(swarm.services()))
                 + after("A force needs all of this:\n", each(swarm.conditions(), HealText::condition))
-                + line("Forces: ", swarm.attempts() + " that count towards max-attempts; " + lastForce(swarm, now))
+                + line("Forces: ", swarm.attempts() + " in a row; " + lastForce(swarm, now))
                 + line("Refused since the start: ", Layout.counts(swarm.refusals()))
                 + line("Leader: ", swarm.leader())
                 + each(swarm.managers(), manager -> "Manager: " + manager(manager))

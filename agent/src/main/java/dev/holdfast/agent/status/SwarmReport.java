@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param state null before the first poll, like {@code since} and {@code observedAt}
  * @param plan that of the force, with its {@code reason} and {@code explanation}
- * @param attempts the forces that count towards {@code max-attempts}
+ * @param attempts the forces in a row
  * @param forces those of this process, by result
  * @param nodes all that the leader lists
  */

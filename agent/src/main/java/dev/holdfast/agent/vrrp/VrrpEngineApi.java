@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
 public interface VrrpEngineApi {
     CompletableFuture<Optional<String>> realTime(boolean wanted);
 
-    CompletableFuture<Void> limitAnnouncements(int framesPerSecond);
-
     CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked);
 
     CompletableFuture<Void> track(String instance, EffectivePriority now);
@@ -74,11 +72,6 @@ public interface VrrpEngineApi {
             @Override
             public CompletableFuture<Optional<String>> realTime(boolean wanted) {
                 return engine.realTime(wanted);
-            }
-
-            @Override
-            public CompletableFuture<Void> limitAnnouncements(int framesPerSecond) {
-                return engine.limitAnnouncements(framesPerSecond);
             }
 
             @Override

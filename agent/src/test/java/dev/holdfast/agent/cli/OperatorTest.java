@@ -205,7 +205,7 @@ class OperatorTest {
                         "Now: would force [quorum-lost]: new cluster\n",
                         "Next: nothing, because the policy is observe",
                         "Problem on this host [engine-stuck]: it is stuck. To fix it, in this order:\n  systemctl restart docker\n",
-                        "Forces: 1 that count towards max-attempts; the last one ",
+                        "Forces: 1 in a row; the last one ",
                         "Refused since the start: witness-silent 2\n",
                         "Maintenance tasks:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n",
                         "  2020-01-01T00:00:00Z wait [hold]: d\n");

@@ -15,22 +15,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 class AnnounceReaderTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
-    private static VrrpConfig load(String general, String instance) throws ConfigException {
+    private static VrrpConfig load(String instance) throws ConfigException {
         return LOADER.load("test.conf", """
                         holdfast.vrrp {
-                          announce { %s }
                           instances.VI_1 {
                             interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.70/24"]
                             announce { %s }
                           }
                         }
-                        """.formatted(general, instance))
-                .config()
-                .vrrp();
+                        """.formatted(instance)).config().vrrp();
     }
 
-    private static AnnounceSpec announcements(String general, String instance) throws ConfigException {
-        return load(general, instance).specs().getFirst().announcements();
+    private static AnnounceSpec announcements(String instance) throws ConfigException {
+        return load(instance).specs().getFirst().announcements();
     }
 
     private static AnnounceSpec imported(String globals, String instance) throws ConfigException {
@@ -61,29 +58,26 @@ class AnnounceReaderTest {
     @Test
     void everyKeyIsRead() throws ConfigException {
         String all = """
-                repeat = 3, delay = 7s, spacing = 20ms, lower-priority-repeat = 0, lower-priority-delay = 9s
+                repeat = 3, delay = 7s, lower-priority-repeat = 0, lower-priority-delay = 9s
                 refresh = 1m, refresh-repeat = 2, arp-interval = 1ms, na-interval = 2ms
                 """;
         AnnounceSpec expected = new AnnounceSpec(
                 3,
                 Duration.ofSeconds(7),
-                Duration.ofMillis(20),
+                Duration.ofMillis(100),
                 0,
                 Duration.ofSeconds(9),
                 Duration.ofMinutes(1),
                 2,
                 Duration.ofMillis(1),
                 Duration.ofMillis(2));
-        assertThat(announcements("", all)).isEqualTo(expected);
-        assertThat(announcements(all, "")).isEqualTo(expected);
-        assertThat(announcements("", "")).isEqualTo(AnnounceSpec.DEFAULT);
-        assertThat(load("", "").announcementsPerSecond()).isEqualTo(1000);
-        assertThat(load("per-second = 50", "").announcementsPerSecond()).isEqualTo(50);
+        assertThat(announcements(all)).isEqualTo(expected);
+        assertThat(announcements("")).isEqualTo(AnnounceSpec.DEFAULT);
     }
 
     @Test
-    void anInstanceOverridesKeyByKeyAndARivalIsContradictedAsTheGeneralBlockSays() throws ConfigException {
-        assertThat(announcements("repeat = 2, delay = 3s", "repeat = 9"))
+    void anInstanceOverridesKeyByKeyAndARivalIsContradictedAsGlobalDefsSays() throws ConfigException {
+        assertThat(imported("vrrp_garp_master_repeat 2\nvrrp_garp_master_delay 3", "garp_master_repeat 9"))
                 .returns(9, AnnounceSpec::repeat)
                 .returns(Duration.ofSeconds(3), AnnounceSpec::delay)
                 .returns(2, AnnounceSpec::lowerPriorityRepeat)
@@ -95,17 +89,11 @@ class AnnounceReaderTest {
             repeat = 0 | 1..1000
             lower-priority-repeat = -1 | 0..1000
             refresh = 2d | 0s..1d
-            spacing = 11s | 0s..10s
+            arp-interval = 11s | 0s..10s
             delay = 5 | a time with its unit
-            per-second = 9 | 10..100000
             """)
     void whatIsOutOfRangeIsNamedWithWhatIsAccepted(String setting, String accepted) {
-        assertThatThrownBy(() -> load(setting, "")).hasMessageContaining(accepted);
-    }
-
-    @Test
-    void theLimitOfTheHostIsNoKeyOfAnInstance() {
-        assertThatThrownBy(() -> load("", "per-second = 50")).hasMessageContaining("per-second");
+        assertThatThrownBy(() -> load(setting)).hasMessageContaining(accepted);
     }
 
     @Test

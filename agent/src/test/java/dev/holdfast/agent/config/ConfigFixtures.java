@@ -4,7 +4,6 @@ import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
-import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,16 +18,7 @@ public final class ConfigFixtures {
 
     public static VrrpConfig vrrp(List<InstanceConfig> instances, List<TrackerConfig> trackers) {
         return new VrrpConfig(
-                instances,
-                trackers,
-                List.of(),
-                Duration.ZERO,
-                Optional.empty(),
-                true,
-                AnnounceRateLimiter.DEFAULT_PER_SECOND,
-                Set.of(),
-                false,
-                Map.of());
+                instances, trackers, List.of(), Duration.ZERO, Optional.empty(), true, Set.of(), false, Map.of());
     }
 
     public static TrackConfig track(List<TrackerReference> scripts, List<TrackerReference> interfaces) {

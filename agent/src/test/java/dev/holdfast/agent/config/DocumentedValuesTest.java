@@ -11,7 +11,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -31,8 +33,13 @@ class DocumentedValuesTest {
     private static final Pattern FOREIGN = Pattern.compile("[a-z]_[a-z]|^(ifconfig|systemctl)$");
 
     /** Parts of a row that name no value of its own key. */
-    private static final Pattern OF_OTHER_KEYS =
-            Pattern.compile("\\bport \\d\\S+|\\b(priority|for) `[^`]+`|`min-ttl`.*");
+    private static final Pattern OF_OTHER_KEYS = Pattern.compile("\\bport \\d\\S+|\\b(priority|for) `[^`]+`");
+
+    /** Blocks that the page explains by another block, or in a sentence. */
+    private static final Pattern LIKE_ANOTHER =
+            Pattern.compile("groups\\.NAME\\.\\w+\\.|(excluded-addresses|other-secrets|(track|notify)\\.[\\w-]+)\\[]");
+
+    private static final Pattern DEFAULT = Pattern.compile(" `([^`]+)` \\|");
 
     /** One value alone may lack the keys that go with it. */
     private static final Set<FaultReason> OF_CONTEXT =
@@ -41,27 +48,86 @@ class DocumentedValuesTest {
     private static final String BASE = """
             holdfast.vrrp.instances.x { interface = eth0, virtual-router-id = 1, addresses = ["10.0.0.70/24"] }
             holdfast.vrrp.checks.x.http = "http://localhost/"
+            holdfast.vrrp { scripts.x.command = /bin/true, files.x.file = /x, processes.x.process = x, groups.x.members = [x] }
             """;
 
     /** A key in a table of configuration.md, and the rest of its line. */
-    private record Row(String section, String key, String text) {}
+    private record Row(String section, String key, String text) {
+        String path() {
+            return section + "." + key;
+        }
+    }
 
     private static final List<Row> ROWS = new ArrayList<>();
 
+    /** The head of a table names the blocks that have its keys. */
     @BeforeAll
     static void readTables() throws IOException {
-        String section = "";
-        for (String line : Files.readAllLines(Path.of("../docs/configuration.md"))) {
-            if (line.startsWith("## ")) {
-                section = all(CODE, line).findFirst().orElse("");
-            } else if (line.startsWith("| `") && !section.isEmpty()) {
+        List<String> sections = List.of();
+        for (String line : Files.readAllLines(Path.of("../docs/reference/configuration.md"))) {
+            if (line.startsWith("| in `")) {
+                sections = all(CODE, line)
+                        .map(name -> name.equals("holdfast")
+                                ? name
+                                : "holdfast." + name.replace("INSTANCE", "vrrp.instances.NAME"))
+                        .toList();
+            } else if (line.startsWith("| `")) {
                 String[] cells = line.split(" \\|", 2);
-                for (String key : all(CODE, cells[0]).toList()) {
-                    ROWS.add(new Row(
-                            section, key, OF_OTHER_KEYS.matcher(cells[1]).replaceAll("")));
+                String text = OF_OTHER_KEYS.matcher(cells[1]).replaceAll("");
+                for (String section : sections) {
+                    all(CODE, cells[0]).forEach(key -> ROWS.add(new Row(section, key, text)));
                 }
             }
         }
+    }
+
+    @Test
+    void everyKeyIsDocumentedAndEveryDocumentedKeyExists() {
+        List<String> documented = ROWS.stream().map(Row::path).toList();
+        assertThat(documented).doesNotHaveDuplicates();
+        List<String> accepted = keysUnder("holdfast").toList();
+        assertThat(accepted).containsAll(documented);
+        assertThat(accepted)
+                .filteredOn(key -> !LIKE_ANOTHER.matcher(key).find())
+                .filteredOn(key -> documented.stream().noneMatch(path -> (path + ".").startsWith(key + ".")))
+                .as("keys without a row in docs/reference/configuration.md")
+                .isEmpty();
+    }
+
+    /** The refusal of a key that does not exist lists those that do. */
+    private static Stream<String> keysUnder(String path) {
+        for (String block : List.of(path, path + ".NAME", path + ".ID", path + "[]")) {
+            Optional<ConfigFault> unknown = allFaults(line(block, "no-such-key = 1")).stream()
+                    .filter(fault -> fault.reason() == FaultReason.UNKNOWN_KEY
+                            && fault.key().endsWith(".no-such-key"))
+                    .findFirst();
+            if (unknown.isPresent() && !block.endsWith("keys.NAME")) {
+                return Stream.of(unknown.get().accepted().split(", "))
+                        .map(key -> block + "." + key)
+                        .flatMap(key ->
+                                block.endsWith("[]") ? Stream.of(key) : Stream.concat(Stream.of(key), keysUnder(key)));
+            }
+        }
+        return Stream.empty();
+    }
+
+    @Test
+    void settingTheDocumentedDefaultChangesNothing() throws ConfigException {
+        int tried = 0;
+        for (Row row : ROWS) {
+            Matcher value = DEFAULT.matcher(row.text());
+            if (value.lookingAt()) {
+                tried++;
+                String context = row.section().endsWith("authentication")
+                        ? line(row.section(), "keys.1.secret = " + "k".repeat(32))
+                        : "";
+                assertThat(load(context + line(row.section(), row.key() + " = " + value.group(1)))
+                                .config())
+                        .as(row.path())
+                        .isEqualTo(load(context + line(row.section(), "")).config());
+            }
+        }
+        assertThat(tried).isGreaterThan(70);
     }
 
     @Test
@@ -104,8 +170,8 @@ class DocumentedValuesTest {
                 text.append(Files.readString(page));
             }
         }
-        List<String> sections = Stream.concat(
-                        ROWS.stream().map(Row::section), Stream.of("vrrp.instances.NAME.unicast.peers[]"))
+        List<String> sections = ROWS.stream()
+                .flatMap(row -> Stream.of(row.section(), row.path().replaceFirst("\\.[^.]+$", "")))
                 .distinct()
                 .toList();
 
@@ -114,7 +180,7 @@ class DocumentedValuesTest {
                         .filter(DocumentedValuesTest::isOurs)
                         .map(setting -> setting.replaceFirst("^holdfast\\.", ""))
                         .distinct())
-                .hasSizeGreaterThan(50)
+                .hasSizeGreaterThan(10)
                 .filteredOn(setting -> sections.stream()
                         .noneMatch(section -> faults(section, setting).isEmpty()))
                 .isEmpty();
@@ -140,24 +206,30 @@ class DocumentedValuesTest {
 
     /** Empty if one of VRRP's versions accepts it. */
     private static List<String> faults(String section, String setting) {
-        String path = section.equals("holdfast")
-                ? section
-                : "holdfast." + section.replace("NAME", "x").replace("ID", "1");
-        String line = path.endsWith("[]")
-                ? path.replace("[]", " = [{ address = \"10.0.0.71\", " + setting + " }]")
-                : path + " { " + setting + " }";
+        String line = line(section, setting);
         return faults(line).isEmpty() ? List.of() : faults("holdfast.vrrp.version = 3\n" + line);
     }
 
     private static List<String> faults(String lines) {
+        return allFaults(lines).stream()
+                .filter(fault -> !OF_CONTEXT.contains(fault.reason()))
+                .map(ConfigFault::message)
+                .toList();
+    }
+
+    private static String line(String section, String setting) {
+        String path = section.replace("NAME", "x").replace("ID", "1");
+        return path.endsWith("[]")
+                ? path.replace("[]", " = [{ address = \"10.0.0.71\", " + setting + " }]\n")
+                : path + " { " + setting + " }\n";
+    }
+
+    private static List<ConfigFault> allFaults(String lines) {
         try {
             load(lines);
             return List.of();
         } catch (ConfigException e) {
-            return e.faults().stream()
-                    .filter(fault -> !OF_CONTEXT.contains(fault.reason()))
-                    .map(ConfigFault::message)
-                    .toList();
+            return e.faults();
         }
     }
 

@@ -156,7 +156,6 @@ class HoconLoaderTest {
                 Duration.ZERO,
                 Optional.empty(),
                 false,
-                1000,
                 Set.of(),
                 false,
                 Map.of());
@@ -171,10 +170,8 @@ class HoconLoaderTest {
                                 new Witness.Gateway(),
                                 new Witness.Host(InetAddress.ofLiteral("10.0.0.1")),
                                 new Witness.Tcp(new Endpoint("10.0.0.2", 22))),
-                        Duration.ofMillis(500),
+                        Duration.ofSeconds(1),
                         Duration.ofMinutes(2),
-                        5,
-                        Duration.ofHours(1),
                         Duration.ofMinutes(3),
                         Duration.ofMinutes(20),
                         List.of("/usr/local/bin/restart-engine", "now")),
@@ -303,17 +300,13 @@ class HoconLoaderTest {
             swarm.heal.hold = 30                          | heal.hold        | 30        | MALFORMED    | 100ms..1h
             swarm.heal.hold = 2h                          | heal.hold        | 2h        | OUT_OF_RANGE | 100ms..1h
             swarm.heal.witnesses = [router]               | witnesses[0]     | router    | MALFORMED    | IP address
-            swarm.heal.backoff.min = 1ms                  | backoff.min      | 1ms       | OUT_OF_RANGE | 100ms..1h
-            swarm.heal.backoff.max = 2d                   | backoff.max      | 2d        | OUT_OF_RANGE | 100ms..1h
-            swarm.heal.backoff { min = 10s, max = 5s }    | backoff.max      | 5s        | CONFLICT     | not less than min
+            swarm.heal.backoff.max = 2d                   | backoff.max      | 2d        | OUT_OF_RANGE | 1s..1h
             swarm.heal.boot-grace = 2h                    | boot-grace       | 2h        | OUT_OF_RANGE | 0s..1h
-            swarm.heal.max-attempts = 0                   | max-attempts     | 0         | OUT_OF_RANGE | 1..100
             swarm.managers.target = 4                     | managers.target   | 4         | OUT_OF_RANGE | 1, 3, 5 or 7
             swarm.managers.target = 9                     | managers.target   | 9         | OUT_OF_RANGE | 1..7
             swarm.managers.mode = yes                     | managers.mode     | yes       | OUT_OF_RANGE | off, repair, observe, on
             swarm.managers.dead-after = 59s               | dead-after        | 59s       | OUT_OF_RANGE | 60s..1d
             swarm.heal.rejoin = never                     | heal.rejoin       | never     | OUT_OF_RANGE | off, auto, force
-            swarm.heal.cooldown = 0s                      | cooldown         | 0s        | OUT_OF_RANGE | 1s..1d
             vrrp.scripts.a { command = "relative/x" }     | a.command        | relative/x | MALFORMED   | absolute path
             vrrp.scripts.a { command = [] }               | a.command        | ""        | MALFORMED    | absolute path
             vrrp.scripts.a { command = ["/x", [1]] }      | a.command        | [...]     | WRONG_TYPE   | list of words
@@ -391,7 +384,7 @@ class HoconLoaderTest {
             track { interfaces = [{ name = eth1, weight = 300 }] } | track.interfaces[0].weight | 300 | OUT_OF_RANGE | -253..253
             track { interfaces = [eth1, eth1] }       | track.interfaces[1] | eth1     | DUPLICATE    | once
             track { interfaces = ["a b"] }            | track.interfaces[0] | a b      | MALFORMED    | 1..15 characters
-            track { swarm = maybe }                   | track.swarm         | maybe    | MALFORMED    | off, on, or a block
+            track { swarm = maybe }                   | track.swarm         | maybe    | MALFORMED    | auto, on or off
             notify { any = "/x" }                     | notify.any          | /x       | WRONG_TYPE   | a list of commands
             notify { any = [notify.sh] }              | notify.any[0]       | notify.sh | MALFORMED   | absolute path
             notify { master = ["/x 'y"] }             | notify.master[0]    |          | MALFORMED    | a quote is not closed

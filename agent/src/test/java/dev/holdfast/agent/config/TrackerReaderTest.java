@@ -100,9 +100,10 @@ class TrackerReaderTest {
                         4,
                         -20,
                         true));
-        assertThat(tracker("files.f { file = /run/f, interval = 1s, init-value = -3, overwrite = true, weight = 254,"
+        assertThat(tracker("files.f { file = /run/f, init-value = -3, overwrite = true, weight = 254,"
                         + " reverse = true }"))
-                .isEqualTo(new FileConfig("f", Path.of("/run/f"), SECOND, Optional.of(-3), true, 254, true));
+                .isEqualTo(new FileConfig(
+                        "f", Path.of("/run/f"), Duration.ofMillis(250), Optional.of(-3), true, 254, true));
         assertThat(tracker(
                         "processes.p { process = \"/usr/sbin/haproxy -f '/etc/my file'\", quorum = 2, quorum-max = 3,"
                                 + " param-match = initial, interval = 500ms, delay = 2s, terminate-delay = 4s, weight = -254,"
@@ -171,7 +172,6 @@ class TrackerReaderTest {
             files.f { file = relative }                                        | files.f.file           | MALFORMED
             files.f { file = /run/ }                                           | files.f.file           | MALFORMED
             files.f { file = /f, weight = 255 }                                | files.f.weight         | OUT_OF_RANGE
-            files.f { file = /f, interval = 1ms }                              | files.f.interval       | OUT_OF_RANGE
             files.f { file = /f, init-value = 2147483648 }                     | files.f.init-value     | OUT_OF_RANGE
             files.f { file = /f, overwrite = true }                            | files.f.overwrite      | CONFLICT
             processes.p { }                                                    | processes.p.process    | MISSING

@@ -41,10 +41,10 @@ class TransportReaderTest {
     }
 
     @Test
-    void groupsAreGeneralByFamilyAndOwn() throws ConfigException {
+    void anInstanceHasItsOwnGroup() throws ConfigException {
         List<InstanceSpec> specs = load("""
                         holdfast.vrrp {
-                          multicast { ipv4 = 224.0.0.98, ipv6 = "ff02::98" }
+                          instances.VI_6.multicast.group = "ff02::98"
                           instances.VI_1.multicast { source = 10.0.0.60, group = 224.0.0.99 }
                         }
                         """).config().vrrp().specs();
@@ -80,9 +80,8 @@ class TransportReaderTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            multicast.ipv4 = "ff02::12"                                   | OUT_OF_RANGE | multicast.ipv4
-            multicast.ipv6 = "ff05::12"                                   | OUT_OF_RANGE | multicast.ipv6
-            multicast.ipv5 = 224.0.0.1                                    | UNKNOWN_KEY  | multicast.ipv5
+            instances.VI_1.multicast.group = "ff02::12"                   | OUT_OF_RANGE | instances.VI_1.multicast.group
+            instances.VI_6.multicast.group = "ff05::12"                   | OUT_OF_RANGE | instances.VI_6.multicast.group
             instances.VI_1.multicast.group = 10.0.0.1                     | OUT_OF_RANGE | instances.VI_1.multicast.group
             instances.VI_1.multicast.source = 10.0.0.70                   | CONFLICT     | instances.VI_1.multicast.source
             instances.VI_1 { multicast.source = 10.0.0.6, unicast.peers = [10.0.0.5] } | CONFLICT | instances.VI_1.multicast
@@ -110,15 +109,13 @@ class TransportReaderTest {
     @CsvSource(delimiter = '|', textBlock = """
                                                                              | false | true  | false | false
             lower-prio-no-advert = on, higher-prio-send-advert = off         | true  | false | false | false
-            lower-prio-no-advert = on, instances.VI_1.lower-prio-no-advert = off | false | true | false | false
             strict = on                                                      | false | false | true  | false
-            strict = on, instances.VI_1.strict = off                         | false | true  | false | false
-            instances.VI_1 { strict = on, skip-check-adv-addr = on }         | false | false | true  | true
+            strict = on, skip-check-adv-addr = on                            | false | false | true  | true
             skip-check-adv-addr = on                                         | false | true  | false | true
             """)
-    void conductIsGeneralOrOwn(String more, boolean silent, boolean lastWord, boolean strict, boolean skip)
+    void conductTowardsOthers(String more, boolean silent, boolean lastWord, boolean strict, boolean skip)
             throws ConfigException {
-        InstanceSpec spec = spec(more == null ? "" : more);
+        InstanceSpec spec = spec(more == null ? "" : "instances.VI_1 { " + more + " }");
 
         assertThat(spec.rivals()).isEqualTo(new RivalPolicy(silent, lastWord));
         assertThat(spec.receiveChecks()).isEqualTo(new ReceiveChecks(strict, skip));

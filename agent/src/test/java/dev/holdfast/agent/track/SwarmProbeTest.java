@@ -9,7 +9,6 @@ import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.TrackConfig;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
-import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -20,7 +19,6 @@ import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -29,16 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a look at the Swarm makes of a virtual router. */
 @Timeout(60)
 class SwarmProbeTest {
-    private static final Set<Condition> ALL = EnumSet.allOf(Condition.class);
-
-    private static SwarmTracking tracking(Set<Condition> require, int weight, int leaderWeight, Integer... ports) {
-        return new SwarmTracking(require, List.of(ports), 2, 3, weight, leaderWeight, false);
-    }
 
     private static SwarmSnapshot poll(
             long nanos, SwarmState state, @Nullable ConnectionFault fault, SwarmNode... nodes) {
@@ -94,69 +86,40 @@ class SwarmProbeTest {
 
     @ParameterizedTest
     @CsvSource({
-        "ready,        active, well,    well",
-        "ready,        pause,  well,    well",
-        "ready,        drain,  ill,     ill",
-        "down,         active, ill,     ill",
-        "disconnected, active, ill,     ill",
-        "unknown,      active, well,    well",
+        "ready,        active, well",
+        "ready,        pause,  well",
+        "ready,        drain,  ill",
+        "down,         active, ill",
+        "disconnected, active, ill",
+        "unknown,      active, well",
     })
-    void theLeadersWordOnThisNodeCounts(String state, String availability, String on, String all) {
+    void theLeadersWordOnThisNodeCounts(String state, String availability, String wanted) {
         SwarmSnapshot seen = poll(1, SwarmState.HAS_LEADER, null, me(state, availability, false), other(true));
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false),
-                        SwarmTracking.ON,
-                        _ -> false)))
-                .isEqualTo(on);
-        assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false),
-                        tracking(ALL, -50, 0),
-                        _ -> false)))
-                .isEqualTo(all);
-        assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false),
-                        tracking(Set.of(Condition.DOCKER), 0, 0),
-                        _ -> false)))
-                .isEqualTo("well");
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false), SwarmTracking.ON)))
+                .isEqualTo(wanted);
     }
 
     @ParameterizedTest
     @CsvSource({
-        "DOCKER_DOWN, NOT_RUNNING,       ill,     ill",
-        "DOCKER_DOWN, NO_ANSWER,         ill,     ill",
-        "DOCKER_DOWN, PERMISSION_DENIED, unknown, unknown",
-        "DOCKER_DOWN, NOT_UNDERSTOOD,    unknown, unknown",
-        "INACTIVE,    ,                  ill,     ill",
-        "LOCKED,      ,                  ill,     ill",
-        "BROKEN,      ,                  ill,     ill",
-        "STARTING,    ,                  unknown, unknown",
-        "ELECTING,    ,                  unknown, unknown",
-        "NO_LEADER,   ,                  well,    ill",
-        "WORKER,      ,                  well,    ill",
-        "HAS_LEADER,  ,                  ill,     ill",
+        "DOCKER_DOWN, NOT_RUNNING,       ill",
+        "DOCKER_DOWN, NO_ANSWER,         ill",
+        "DOCKER_DOWN, PERMISSION_DENIED, unknown",
+        "DOCKER_DOWN, NOT_UNDERSTOOD,    unknown",
+        "INACTIVE,    ,                  ill",
+        "LOCKED,      ,                  ill",
+        "BROKEN,      ,                  ill",
+        "STARTING,    ,                  unknown",
+        "ELECTING,    ,                  unknown",
+        "NO_LEADER,   ,                  well",
+        "WORKER,      ,                  well",
+        "HAS_LEADER,  ,                  ill",
     })
-    void theStateCounts(SwarmState state, @Nullable ConnectionFault fault, String on, String all) {
+    void theStateCounts(SwarmState state, @Nullable ConnectionFault fault, String wanted) {
         // With a leader that names no node at all: this one was removed.
         SwarmSnapshot seen = poll(1, state, fault);
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false),
-                        SwarmTracking.ON,
-                        _ -> true)))
-                .isEqualTo(on);
-        assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false),
-                        tracking(ALL, -50, 0),
-                        _ -> true)))
-                .isEqualTo(all);
-    }
-
-    /** A host that returns after a heal has no leader for a minute, and runs no task yet. */
-    @ParameterizedTest
-    @CsvSource({"true, false, ill", "true, true, well", "false, false, well"})
-    void aClosedPortCountsWithoutALeaderIfOthersCanHeal(boolean elsewhere, boolean open, String wanted) {
-        var poll =
-                new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere, () -> false);
-        assertThat(verdict(SwarmProbe.health(poll, tracking(Set.of(Condition.DOCKER), 0, 0, 80), _ -> open)))
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false), SwarmTracking.ON)))
                 .isEqualTo(wanted);
     }
 
@@ -177,9 +140,8 @@ class SwarmProbeTest {
         };
         var poll =
                 new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere, () -> false);
-        assertThat(verdict(SwarmProbe.lostAddress(poll, SwarmTracking.ON, Set.of(), host)))
-                .isEqualTo(wanted);
-        assertThat(SwarmProbe.lostAddress(poll, SwarmTracking.ON, Set.of(InetAddress.ofLiteral("10.0.0.1")), host))
+        assertThat(verdict(SwarmProbe.lostAddress(poll, Set.of(), host))).isEqualTo(wanted);
+        assertThat(SwarmProbe.lostAddress(poll, Set.of(InetAddress.ofLiteral("10.0.0.1")), host))
                 .as("the Swarm knows it by the virtual address")
                 .isEmpty();
     }
@@ -192,48 +154,12 @@ class SwarmProbeTest {
         var besideASwarm = new LatestSwarmSnapshot.Poll(seen, true, () -> true, () -> false);
         var after = new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false);
 
-        assertThat(verdict(SwarmProbe.health(before, SwarmTracking.AUTO, _ -> false)))
-                .isEqualTo("well");
-        assertThat(SwarmProbe.whileWaiting(before, SwarmTracking.AUTO, _ -> false))
-                .isEmpty();
-        assertThat(SwarmProbe.health(besideASwarm, SwarmTracking.AUTO, _ -> false)
-                        .map(ProbeResult::value))
+        assertThat(verdict(SwarmProbe.health(before, SwarmTracking.AUTO))).isEqualTo("well");
+        assertThat(SwarmProbe.whileWaiting(before, SwarmTracking.AUTO)).isEmpty();
+        assertThat(SwarmProbe.health(besideASwarm, SwarmTracking.AUTO).map(ProbeResult::value))
                 .contains(SwarmProbe.IN_DOUBT);
-        assertThat(verdict(SwarmProbe.health(after, SwarmTracking.AUTO, _ -> false)))
-                .isEqualTo("ill");
-        assertThat(verdict(SwarmProbe.health(before, SwarmTracking.ON, _ -> false)))
-                .isEqualTo("ill");
-    }
-
-    @ParameterizedTest
-    @EnumSource(SwarmState.class)
-    void aSilentPortCountsOnlyWhereTheSwarmCanHelpIt(SwarmState state) {
-        SwarmSnapshot seen = poll(1, state, null, me("ready", "active", false), other(true));
-        SwarmTracking tracking = tracking(Set.of(Condition.DOCKER), 0, 0, 80, 443);
-        String verdict = verdict(SwarmProbe.health(
-                new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false), tracking, port -> port == 80));
-        assertThat(verdict)
-                .isEqualTo(
-                        switch (state) {
-                            case HAS_LEADER, WORKER -> "ill";
-                            case NO_LEADER -> "well";
-                            case DOCKER_DOWN, INACTIVE, LOCKED, STARTING, ELECTING, BROKEN -> "unknown";
-                        });
-    }
-
-    @Test
-    void theLeaderIsToldFromTheOthersAndTheLastOneStaysItWithoutAnother() {
-        assertThat(verdict(SwarmProbe.leader(
-                        poll(1, SwarmState.HAS_LEADER, null, me("ready", "active", true), other(false)))))
-                .isEqualTo("well");
-        assertThat(verdict(SwarmProbe.leader(
-                        poll(1, SwarmState.HAS_LEADER, null, me("ready", "active", false), other(true)))))
-                .isEqualTo("ill");
-        assertThat(verdict(SwarmProbe.leader(poll(1, SwarmState.NO_LEADER, null))))
-                .isEqualTo("unknown");
-        assertThat(verdict(SwarmProbe.leader(poll(1, SwarmState.ELECTING, null))))
-                .isEqualTo("unknown");
-        assertThat(verdict(SwarmProbe.leader(poll(1, SwarmState.WORKER, null)))).isEqualTo("ill");
+        assertThat(verdict(SwarmProbe.health(after, SwarmTracking.AUTO))).isEqualTo("ill");
+        assertThat(verdict(SwarmProbe.health(before, SwarmTracking.ON))).isEqualTo("ill");
     }
 
     /** An instance of priority 100 that follows a Swarm. */
@@ -278,11 +204,6 @@ class SwarmProbeTest {
             host.seeUntil(fault(), SwarmState.HAS_LEADER, me("down", "active", false), other(true));
             host.seeUntil(priority(100), SwarmState.NO_LEADER);
         }
-        try (Followed host = new Followed(tracking(Set.of(Condition.DOCKER, Condition.READY), 0, 0, 1))) {
-            // Nobody listens on port 1.
-            host.seeUntil(fault(), SwarmState.HAS_LEADER, me("ready", "active", false), other(true));
-            host.seeUntil(priority(100), SwarmState.NO_LEADER);
-        }
     }
 
     /** It is no fault: the host must still take over when the MASTER dies. */
@@ -313,34 +234,6 @@ class SwarmProbeTest {
     void anEngineThatHangsAgainIsDownIfOthersCanServe(boolean elsewhere, String wanted) {
         var poll = new LatestSwarmSnapshot.Poll(
                 poll(1, SwarmState.DOCKER_DOWN, ConnectionFault.NO_ANSWER), false, () -> elsewhere, () -> false);
-        assertThat(verdict(SwarmProbe.whileWaiting(poll, SwarmTracking.ON, _ -> true)))
-                .isEqualTo(wanted);
-    }
-
-    /** A MASTER's own force closes its ports too, and keeps the agent from polling. */
-    @ParameterizedTest
-    @CsvSource({"true, false, ill", "true, true, unknown", "false, false, unknown"})
-    void aClosedPortCountsWhileTheEngineIsBusyIfOthersCanServe(boolean elsewhere, boolean open, String wanted) {
-        var poll =
-                new LatestSwarmSnapshot.Poll(poll(1, SwarmState.HAS_LEADER, null), false, () -> elsewhere, () -> false);
-        assertThat(verdict(SwarmProbe.whileWaiting(poll, tracking(Set.of(Condition.DOCKER), 0, 0, 80), _ -> open)))
-                .isEqualTo(wanted);
-    }
-
-    @Test
-    void aLostLeaderIsAWeightAtMost() {
-        try (Followed host = new Followed(tracking(ALL, -50, 0))) {
-            host.seeUntil(priority(50), SwarmState.NO_LEADER);
-            host.seeUntil(priority(100), SwarmState.HAS_LEADER, me("ready", "active", false), other(true));
-            host.seeUntil(priority(50), SwarmState.HAS_LEADER, me("ready", "drain", false), other(true));
-        }
-    }
-
-    @Test
-    void theLeaderWeighsMore() {
-        try (Followed host = new Followed(tracking(Set.of(Condition.DOCKER), 0, 10))) {
-            host.seeUntil(priority(110), SwarmState.HAS_LEADER, me("ready", "active", true), other(false));
-            host.seeUntil(priority(100), SwarmState.HAS_LEADER, me("ready", "active", false), other(true));
-        }
+        assertThat(verdict(SwarmProbe.whileWaiting(poll, SwarmTracking.ON))).isEqualTo(wanted);
     }
 }

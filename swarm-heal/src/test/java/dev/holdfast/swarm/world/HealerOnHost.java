@@ -138,8 +138,6 @@ final class HealerOnHost implements Agent, Peers, HealListener {
                 List.of(witness),
                 usual.backoffMin(),
                 usual.backoffMax(),
-                usual.maxAttempts(),
-                usual.cooldown(),
                 usual.bootGrace(),
                 setup.patience(),
                 HealConfig.RESTART_BY_SYSTEMD);

@@ -11,9 +11,6 @@ import java.util.List;
  * @param witnesses who must answer; empty means the default gateway
  * @param backoffMin shortest pause after a failed force, more than zero
  * @param backoffMax longest, at least {@code backoffMin}
- * @param maxAttempts force calls in a row before {@code cooldown}, 1 or more. A successful one counts too, so that a
- *     swarm that keeps failing is left to the operator
- * @param cooldown pause after {@code maxAttempts}, more than zero
  * @param patience how long to wait for the other managers while every service still runs; zero: not at all
  * @param restartEngine the command that restarts this host's engine, beginning with the absolute path of a program;
  *     empty: it is never restarted
@@ -25,8 +22,7 @@ public record HealConfig(
         List<Witness> witnesses,
         Duration backoffMin,
         Duration backoffMax,
-        int maxAttempts,
-        Duration cooldown,
+
         Duration bootGrace,
         Duration patience,
         List<String> restartEngine) {
@@ -46,25 +42,13 @@ public record HealConfig(
                 List.of(),
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(60),
-                3,
-                Duration.ofMinutes(10),
                 Duration.ofMinutes(5),
                 Duration.ofMinutes(10),
                 List.of());
     }
 
     HealConfig withMode(HealMode changed) {
-        return new HealConfig(
-                changed,
-                hold,
-                witnesses,
-                backoffMin,
-                backoffMax,
-                maxAttempts,
-                cooldown,
-                bootGrace,
-                patience,
-                restartEngine);
+        return new HealConfig(changed, hold, witnesses, backoffMin, backoffMax, bootGrace, patience, restartEngine);
     }
 
     /** {@return the configured witnesses, or the default gateway} */

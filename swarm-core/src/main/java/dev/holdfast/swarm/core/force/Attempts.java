@@ -10,14 +10,19 @@ import java.time.Duration;
 
 /** The forces so far, also those of earlier runs. */
 public final class Attempts {
+    /** Successful forces count too, so that a swarm that keeps failing is left to the operator. */
+    static final int MAX_IN_A_ROW = 3;
+
+    static final Duration COOLDOWN = Duration.ofMinutes(10);
+
     private Attempts() {}
 
-    /** {@return how many count towards {@code max-attempts}: back from now, until a gap of {@code cooldown}} */
+    /** {@return how many count towards {@link #MAX_IN_A_ROW}: back from now, until a gap of {@link #COOLDOWN}} */
     public static int inARow(World world) {
         int count = 0;
         Moment next = world.now();
         for (History.Entry force : world.history().of(Action.FORCE).reversed()) {
-            if (!force.ended().isWithin(world.settings().heal().cooldown(), next)) {
+            if (!force.ended().isWithin(COOLDOWN, next)) {
                 break;
             }
             count++;

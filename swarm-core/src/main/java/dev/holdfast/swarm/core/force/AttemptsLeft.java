@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.force;
 
-import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -9,7 +8,7 @@ import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.World;
 import org.jspecify.annotations.Nullable;
 
-/** Waits for the backoff after a failed force, and for the cooldown after {@code max-attempts} forces, even successful ones. */
+/** Waits for the backoff after a failed force, and for the cooldown after too many forces, even successful ones. */
 final class AttemptsLeft implements OverridableCondition {
 
     @Override
@@ -23,11 +22,10 @@ final class AttemptsLeft implements OverridableCondition {
         if (last == null) {
             return null;
         }
-        HealConfig config = world.settings().heal();
         int inARow = Attempts.inARow(world);
-        String count = inARow + " of " + config.maxAttempts() + " forces made";
-        if (inARow >= config.maxAttempts()) {
-            return new Plan.Wait(Reason.COOLDOWN, count, last.ended().plus(config.cooldown()));
+        String count = inARow + " of " + Attempts.MAX_IN_A_ROW + " forces made";
+        if (inARow >= Attempts.MAX_IN_A_ROW) {
+            return new Plan.Wait(Reason.COOLDOWN, count, last.ended().plus(Attempts.COOLDOWN));
         }
         Moment end = last.ended().plus(Attempts.pauseAfter(last, world));
         return world.now().isBefore(end) ? new Plan.Wait(Reason.BACKOFF, count, end) : null;

@@ -328,8 +328,6 @@ final class Site {
                 List.of(witnesses),
                 Duration.ofSeconds(40),
                 usual.backoffMax(),
-                usual.maxAttempts(),
-                usual.cooldown(),
                 bootGrace,
                 usual.patience(),
                 List.of());

@@ -79,7 +79,7 @@ final class ForcedHost {
     ForcedHost(List<String> command) {
         Duration any = Duration.ofSeconds(30);
         scene = new Scene(
-                new HealConfig(HealMode.GUARDED, any, List.of(), any, any, 3, any, any, any, command),
+                new HealConfig(HealMode.GUARDED, any, List.of(), any, any, any, any, command),
                 ManagersConfig.defaults());
         scene.sensor(question -> switch (question) {
             case Question.Listens _ -> listens;
