@@ -177,7 +177,7 @@ tests:
           - exp_labels: {severity: warning, job: holdfast, vrrp_instance: VI_1}
             exp_annotations:
               summary: "VI_1 changed its MASTER 5 times within ten minutes"
-              description: "The timeline of the status page tells why each time."
+              description: "holdfast history tells why each time."
       - alertname: HoldfastFlapping
         eval_time: 35m
         exp_alerts: []

@@ -70,7 +70,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.vrrp_instance }} changed its MASTER {{ $value | printf \"%.0f\" }} times within ten minutes"
-          description: "The timeline of the status page tells why each time."
+          description: "holdfast history tells why each time."
 
       - alert: HoldfastNoBackup
         expr: >-

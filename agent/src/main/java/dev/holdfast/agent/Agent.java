@@ -24,6 +24,7 @@ import dev.holdfast.agent.control.StateFile;
 import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.heal.HealEventForwarder;
 import dev.holdfast.agent.heal.SwarmSupervisor;
+import dev.holdfast.agent.history.Recorder;
 import dev.holdfast.agent.http.HttpApi;
 import dev.holdfast.agent.http.ServerSentEvents;
 import dev.holdfast.agent.log.LogRateLimiter;
@@ -34,7 +35,6 @@ import dev.holdfast.agent.notify.NotifyHooks;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.HoldfastVersion;
 import dev.holdfast.agent.status.PeersStatus;
-import dev.holdfast.agent.status.Timeline;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.track.Trackers;
 import dev.holdfast.agent.views.HttpPages;
@@ -115,7 +115,7 @@ public final class Agent {
     private final NotifyHooks notifier = new NotifyHooks(this::scriptsMayForce);
     private final Alerts alerts = new Alerts();
     private final EventPublisher events = new EventPublisher();
-    private final Timeline timeline = new Timeline();
+    private final Recorder history;
     private final MasterStateTracker mastership = new MasterStateTracker();
     private final TransitionLog transitions;
     private final PriorityLog priorityChanges;
@@ -155,12 +155,13 @@ public final class Agent {
         this.runDir = runDir;
         this.stateDir = stateDir;
         this.probes = new FirewallProbes(() -> this.config, swarmPolls::latest);
-        this.views = new StatusViews(this::status, () -> this.config, this::otherAgents, this::members);
+        this.history = new Recorder(stateDir, () -> this.config.node(), this::otherAgents, alerts::send);
+        this.views = new StatusViews(this::status, () -> this.config, this::otherAgents, this::members, history);
         this.statusFeed = new StatusPageFeed(views);
         this.streams = new ServerSentEvents(statusFeed);
         this.pages = new HttpPages(views, statusFeed, () -> this.config, this::isAlive, () -> applied);
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, this::scriptsMayForce);
-        this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish, notifier::rivalGone);
+        this.transitions = new TransitionLog(history::moved, mastership, trackers, this::publish, notifier::rivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engines.apply(transitions);
         this.addresses = new AddressFollower(
@@ -175,7 +176,7 @@ public final class Agent {
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
-                new HealEventForwarder(swarmPolls, timeline, this::followServices),
+                new HealEventForwarder(swarmPolls, this::followServices),
                 this::otherAgents,
                 this::rivals);
         this.cluster = new ClusterHost(
@@ -260,6 +261,7 @@ public final class Agent {
         http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages, streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);
+        history.start();
         views.start();
         checkHost(loaded);
         source.start(Path.of(loaded.positions().file()), () -> config.vrrp().isBusy());
@@ -407,6 +409,7 @@ public final class Agent {
         trackers.close();
         // An agent that is stopping must not force a Swarm.
         swarm.close();
+        history.stop();
         peers.close();
         cluster.stop();
         try {
@@ -416,6 +419,7 @@ public final class Agent {
         }
         applied = false;
         views.close();
+        history.close();
         try {
             notifier.close(STOP_HOOKS_TIMEOUT);
         } catch (InterruptedException e) {
@@ -485,6 +489,8 @@ public final class Agent {
     private PeerReply answer(String from, PeerRequest request) {
         return switch (request) {
             case PeerRequest.Status status -> views.answer(status);
+            case PeerRequest.Notes notes -> history.answer(notes);
+            case PeerRequest.Announce event -> history.answer(event);
             case PeerRequest.Probe probe -> probes.answer(probe);
             default ->
                 swarm.healer().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED, "");
@@ -541,7 +547,6 @@ public final class Agent {
                             events.socketLost(),
                             isHttpOpen(),
                             streams.refusals()),
-                    timeline.latest(),
                     instances.get().stream()
                             .filter(vrrp -> ServiceRouters.isOne(vrrp.spec().name()))
                             .toList()));

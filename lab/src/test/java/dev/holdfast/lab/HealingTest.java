@@ -104,6 +104,14 @@ class HealingTest {
                 return test.ok() && test.out().contains("name web, asked in web: right");
             });
         }
+
+        // The host that was away tells what the other one did.
+        Await.until(
+                "the story on a",
+                RAFT,
+                () -> HistoryTest.lines(agentA)
+                        .containsAll(List.of("host-lost host/a", "host-back host/a", "quorum-lost quorum")));
+        assertThat(agentA.command("history")).containsOnlyOnce("b forces a new cluster");
     }
 
     @Test

@@ -40,9 +40,13 @@ final class LyingAgent {
                   "name": "%s", "state": "BACKUP", "since": "2026-01-02T03:04:05Z", "reason": "%s", "priority": 50,
                   "effectivePriority": 50, "vrid": 51, "addresses": ["10.77.0.100/24"], "excludedAddresses": [],
                   "faults": ["%s"], "vipConflicts": [], "trackers": [{"kind": "script", "name": "%s", "state": "DOWN",
-                  "detail": "%s", "weight": -10, "points": -10, "fault": false}]}],
-                  "timeline": [{"at": "2026-01-02T03:04:05Z", "kind": "instance", "subject": "%s", "what": "%s", "reason": "%s", "detail": ""}]}
+                  "detail": "%s", "weight": -10, "points": -10, "fault": false}]}]}
                 """.replace("%s", EVIL);
+
+    private static final String NOTES = """
+            {"clock": 9223372036854775807, "notes": [{"host": "%s", "run": "1", "order": 9223372036854775807, "written": "2026-01-02T03:04:05Z",
+              "clockSet": 0, "fact": {"step": "happens", "kind": "acted", "key": "%s", "text": "%s", "age": 0}}]}
+            """.replace("%s", EVIL);
 
     private static final int PORT = 9652;
     private static final long HUGE = PeerRequest.Promise.MAX_EPOCH;
@@ -139,6 +143,7 @@ final class LyingAgent {
                             new PeerReply.Status(
                                     new PeerReply.Document(STATUS),
                                     Instant.now().getEpochSecond());
+                        case PeerRequest.Notes _ -> new PeerReply.Notes(new PeerReply.Document(NOTES));
                         case PeerRequest.Reach _ -> new PeerReply.Reached(true);
                         case PeerRequest.Standing _ ->
                             new PeerReply.Standing(cluster, new NodeStatus(NodeStatus.Kind.LIMBO, false));

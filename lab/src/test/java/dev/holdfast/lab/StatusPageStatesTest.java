@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
+import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.http.HttpApi;
 import dev.holdfast.agent.http.HttpApi.Pages;
 import dev.holdfast.agent.http.ServerSentEvents;
@@ -41,15 +42,20 @@ class StatusPageStatesTest {
     private static final class States implements Feed {
         private Version latest = new Version(0, "");
 
+        private static <T> List<T> read(Config state, String key, Class<T[]> type, Instant now) throws IOException {
+            String json = state.root().get(key).render(ConfigRenderOptions.concise());
+            return List.of(JsonCodec.read(
+                    AGO.matcher(json).replaceAll(ago -> "\"" + now.plusSeconds(Long.parseLong(ago.group(1))) + "\""),
+                    type));
+        }
+
         synchronized void tell(Config state) throws IOException {
-            String agents = state.root().get("agents").render(ConfigRenderOptions.concise());
             Instant now = Instant.now();
-            String dated = AGO.matcher(agents)
-                    .replaceAll(ago ->
-                            '"' + now.plusSeconds(Long.parseLong(ago.group(1))).toString() + '"');
-            ClusterReport cluster = ClusterReport.of(List.of(JsonCodec.read(dated, ClusterReport.Agent[].class)), now);
+            ClusterReport cluster = ClusterReport.of(read(state, "agents", ClusterReport.Agent[].class, now), now);
             latest = new Version(
-                    latest.number() + 1, ReportCodec.forPage(cluster).json());
+                    latest.number() + 1,
+                    ReportCodec.forPage(cluster, read(state, "history", Event[].class, now))
+                            .json());
             notifyAll();
         }
 

@@ -87,6 +87,7 @@ public final class Cli {
         commands.put("sign", new SignCommand(output));
         commands.put("doctor", new DoctorCommand(output));
         commands.put("status", new StatusCommand(output));
+        commands.put("history", new HistoryCommand(output));
         commands.put("test", new TestCommand(output));
         commands.put("whatif", new WhatIfCommand(output));
         commands.put("handover", new HandoverCommand(output));

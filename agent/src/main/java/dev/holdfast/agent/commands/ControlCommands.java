@@ -10,6 +10,7 @@ import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.control.ControlServer.Handler;
 import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.heal.SwarmSupervisor;
+import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.peers.Membership;
 import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.views.StatusViews;
@@ -21,6 +22,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -36,6 +38,9 @@ import java.util.function.Supplier;
 public final class ControlCommands {
     /** What {@code whatif} takes away, with commas between. */
     public record Lose(String lose) {}
+
+    /** The events of all hosts, oldest first, and what is still wrong. */
+    public record Past(List<Event> events, List<Finding> problems) {}
 
     /** A virtual address for services. */
     public record Address(String address) {}
@@ -73,6 +78,11 @@ public final class ControlCommands {
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
         commands.putAll(new DroppedHandler(swarm::healer).handlers());
         commands.put("status", _ -> required(views.own()));
+        commands.put(
+                "history",
+                _ -> new Past(
+                        views.history(),
+                        views.all().map(ClusterReport::problems).orElse(List.of())));
         commands.put("status-all", _ -> required(views.all()));
         commands.put(
                 "test",

@@ -28,6 +28,8 @@ public record Event(Instant at, Kind kind, String key, String host, String text)
         HOST_LOST(Level.WARNING),
         HOST_BACK(Level.OK),
         ADDRESS_MOVED(Level.INFO),
+        /** Why a host no longer holds an address. */
+        ADDRESS_RELEASED(Level.INFO),
         QUORUM_LOST(Level.ERROR),
         QUORUM_BACK(Level.OK),
         /** Holdfast leaves a heal or a repair to a person. */
@@ -35,6 +37,7 @@ public record Event(Instant at, Kind kind, String key, String host, String text)
         FORCED(Level.WARNING),
         /** Any other call to Docker. */
         ACTED(Level.INFO),
+        SERVICES_DOWN(Level.ERROR),
         SERVICES_BACK(Level.OK),
         ERROR(Level.ERROR),
         ERROR_OVER(Level.OK);

@@ -36,7 +36,6 @@ import java.util.stream.Stream;
  * @param peers the channel to the other agents
  * @param alerts what became of the messages
  * @param process the agent's own counters
- * @param timeline recent events, newest first
  * @param serviceRouters those of the allowed addresses
  */
 public record AgentStatus(
@@ -52,14 +51,12 @@ public record AgentStatus(
         PeersStatus peers,
         AlertStatus alerts,
         ProcessCounters process,
-        List<Timeline.Entry> timeline,
         List<InstanceStatus> serviceRouters) {
     /** Copies the collections. */
     public AgentStatus {
         instances = List.copyOf(instances);
         strayRejects = Map.copyOf(strayRejects);
         trackers = List.copyOf(trackers);
-        timeline = List.copyOf(timeline);
     }
 
     /** {@return the addresses that labels may name} */

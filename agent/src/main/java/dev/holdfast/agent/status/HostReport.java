@@ -60,7 +60,6 @@ public record HostReport(
         PeersStatus peers,
         @Nullable AlertStatus alerts,
         AgentStatus.@Nullable ProcessCounters process,
-        List<Timeline.Entry> timeline,
         List<String> addresses,
         Map<String, List<String>> interfaces) {
 
@@ -166,7 +165,6 @@ public record HostReport(
                 status.peers(),
                 status.alerts(),
                 status.process(),
-                status.timeline(),
                 addresses,
                 interfaces);
     }

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.agent.text.Printable;
 import dev.holdfast.swarm.host.StateFolder;
@@ -32,7 +33,7 @@ public final class ReportCodec {
 
     private static final List<String> COUNTERS = List.of("advertsSent", "advertsReceived");
     private static final List<String> DETAILS = List.of("reason", "family", "heldAddresses", "transitions", "hooks");
-    private static final int BRIEF_EVENTS = 10;
+    private static final int PAGE_EVENTS = 200;
 
     private ReportCodec() {}
 
@@ -51,7 +52,7 @@ public final class ReportCodec {
         return JsonCodec.read(status.put("node", name), HostReport.class);
     }
 
-    /** {@return the report without counters, details and older events} */
+    /** {@return the report without counters and details} */
     public static String brief(HostReport report) {
         ObjectNode status = (ObjectNode) JsonCodec.tree(report);
         for (JsonNode instance : status.path("instances")) {
@@ -60,16 +61,18 @@ public final class ReportCodec {
                     .remove(DETAILS)
                     .removeIf(field -> field.isContainerNode() && field.isEmpty());
         }
-        limit(status, "timeline", BRIEF_EVENTS);
+
         return status.toString();
     }
 
     /** What the page gets, and a checksum that changes only if there is news. */
     public record ForPage(String json, String checksum) {}
 
-    /** {@return the report without what changes all the time} */
-    public static ForPage forPage(ClusterReport report) {
+    /** {@return the report without what changes all the time, and with the latest events} */
+    public static ForPage forPage(ClusterReport report, List<Event> history) {
         ObjectNode cluster = (ObjectNode) JsonCodec.tree(report);
+        cluster.set(
+                "history", JsonCodec.tree(history.subList(Math.max(0, history.size() - PAGE_EVENTS), history.size())));
         for (JsonNode status : cluster.findValues("status")) {
             ((ObjectNode) status).remove("process");
             status.withObjectProperty("swarm").remove("observedAt");

@@ -27,11 +27,14 @@ final class FindingLog {
         this.compareHosts = compareHosts;
     }
 
-    void update(List<Finding> own, PeersStatus peers) {
+    /** {@return the findings of this host, and those between the hosts} */
+    List<Finding> update(List<Finding> own, PeersStatus peers) {
         // On a good day no other host is asked.
         boolean suspect = !between.isEmpty()
                 || peers.connected() < peers.peers().size()
-                || own.stream().anyMatch(found -> found.severity() == Code.Severity.ERROR);
+                || own.stream()
+                        .anyMatch(found ->
+                                found.severity() == Code.Severity.ERROR || found.code() == Code.INSTANCE_FAULT);
         if (suspect && ++suspicions % UPDATES_PER_COMPARISON == 0) {
             between = compareHosts.get();
         }
@@ -54,5 +57,6 @@ final class FindingLog {
             }
         });
         told = now;
+        return List.copyOf(now.values());
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.views;
 
+import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.http.ServerSentEvents.Feed;
 import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.ClusterReport.Agent;
@@ -54,6 +55,9 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
 
         /** The other agents' answers. May take {@link ClusterStatusCollector#TIMEOUT}. */
         List<Agent> others() throws InterruptedException;
+
+        /** The events of all hosts, oldest first. */
+        List<Event> history();
     }
 
     /** The name and time of an agent's last answer. */
@@ -180,7 +184,8 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
                                 own.map(HostReport::problems).orElse(List.of()),
                                 List.of(),
                                 false,
-                                Instant.now()));
+                                Instant.now()),
+                source.history());
         synchronized (this) {
             if (!page.checksum().equals(latestChecksum)) {
                 latestChecksum = page.checksum();

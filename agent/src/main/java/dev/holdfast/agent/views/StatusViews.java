@@ -2,6 +2,8 @@ package dev.holdfast.agent.views;
 
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.InstanceConfig;
+import dev.holdfast.agent.history.Event;
+import dev.holdfast.agent.history.Recorder;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.HostFindings;
@@ -45,6 +47,7 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     private final Supplier<Optional<AgentStatus>> snapshots;
     private final Supplier<HoldfastConfig> config;
     private final Supplier<MemberList> members;
+    private final Recorder history;
     private final ClusterStatusCollector collector;
     private final Thread logger = Thread.ofVirtual().name("findings").unstarted(this::logFindings);
 
@@ -53,7 +56,9 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
             Supplier<Optional<AgentStatus>> snapshots,
             Supplier<HoldfastConfig> config,
             Supplier<Peers> peers,
-            Supplier<MemberList> members) {
+            Supplier<MemberList> members,
+            Recorder history) {
+        this.history = history;
         this.members = members;
         this.snapshots = snapshots;
         this.config = config;
@@ -61,7 +66,7 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
                 (agent, request) -> peers.get().ask(agent, request, ClusterStatusCollector.TIMEOUT));
     }
 
-    /** Logs this host's findings, until {@link #close}. */
+    /** Logs this host's findings and shows them to the history, until {@link #close}. */
     public void start() {
         logger.start();
     }
@@ -84,6 +89,11 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     @Override
     public List<ClusterReport.Agent> others() {
         return snapshot().map(this::ask).orElse(List.of());
+    }
+
+    @Override
+    public List<Event> history() {
+        return history.events();
     }
 
     /** {@return the reports of all hosts; empty if this one's event loop does not answer} */
@@ -139,7 +149,14 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
         try {
             while (true) {
                 Thread.sleep(config.get().vrrp().isBusy() ? BUSY_LOG_INTERVAL : LOG_INTERVAL);
-                snapshot().ifPresent(status -> log.update(HostFindings.of(status), status.peers()));
+                snapshot()
+                        .ifPresent(status -> history.look(
+                                status.peers().peers().stream()
+                                        .map(PeersStatus.Peer::name)
+                                        .filter(name -> !name.isEmpty())
+                                        .toList(),
+                                status.swarm().map(AgentStatus.Healing::round),
+                                log.update(HostFindings.of(status), status.peers())));
             }
         } catch (InterruptedException e) {
             // The agent is stopping.

@@ -1,9 +1,11 @@
 package dev.holdfast.agent.vrrp;
 
 import dev.holdfast.agent.address.ServiceRouters;
+import dev.holdfast.agent.history.Move;
 import dev.holdfast.agent.log.LogRateLimiter;
 import dev.holdfast.agent.notify.NotifyEvent;
-import dev.holdfast.agent.status.Timeline;
+import dev.holdfast.agent.text.Layout;
+import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.agent.track.Trackers;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;
@@ -12,15 +14,19 @@ import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens to the engine on its event loop: writes the log lines and the timeline, remembers each instance's state and
+ * Listens to the engine on its event loop: writes the log lines, remembers each instance's state and
  * passes transitions on. Nothing in here blocks.
  */
 public final class TransitionLog implements EngineListener {
@@ -28,7 +34,7 @@ public final class TransitionLog implements EngineListener {
 
     private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
     private final Map<String, VrrpState> groups = new ConcurrentHashMap<>();
-    private final Timeline timeline;
+    private final Consumer<Move> history;
     private final MasterStateTracker mastership;
     private final Trackers trackers;
     private final Consumer<NotifyEvent> next;
@@ -39,12 +45,12 @@ public final class TransitionLog implements EngineListener {
      * @param afterRival likewise, for a MASTER that has outlasted a rival
      */
     public TransitionLog(
-            Timeline timeline,
+            Consumer<Move> history,
             MasterStateTracker mastership,
             Trackers trackers,
             Consumer<NotifyEvent> next,
             Consumer<NotifyEvent> afterRival) {
-        this.timeline = timeline;
+        this.history = history;
         this.mastership = mastership;
         this.trackers = trackers;
         this.next = next;
@@ -72,11 +78,39 @@ public final class TransitionLog implements EngineListener {
                 to,
                 reason.text(),
                 detail.isEmpty() ? "" : " (" + detail + ")");
-        timeline.add(Timeline.Kind.INSTANCE, instance.name(), to.name(), reason.text(), detail);
         if (!ServiceRouters.isOne(instance.name())) {
             mastership.entered(instance.id(), to);
         }
         next.accept(new NotifyEvent(instance.name(), NotifyEvent.State.of(to), priority(instance)));
+    }
+
+    @Override
+    public void moved(
+            InstanceSpec instance,
+            boolean taken,
+            TransitionReason reason,
+            Optional<IpAddress> other,
+            Duration silence) {
+        history.accept(new Move(
+                instance.addresses(),
+                taken,
+                reason,
+                other,
+                silence,
+                () -> failing(instance.name(), reason),
+                System.nanoTime()));
+    }
+
+    private String failing(String instance, TransitionReason reason) {
+        if (ServiceRouters.isOne(instance) && reason == TransitionReason.TRACKER_FAILED) {
+            return "its service is not ready there";
+        }
+        return trackers.contributions(instance).stream()
+                .filter(effect ->
+                        effect.fault() || effect.points() < 0 || (effect.weight() > 0 && effect.points() == 0))
+                .map(TrackerEffect::tracker)
+                .map(it -> "the check " + it.name() + " fails" + Layout.bracketed(it.detail()))
+                .collect(Collectors.joining("; "));
     }
 
     /** The state that a sync group last entered. */
@@ -94,7 +128,6 @@ public final class TransitionLog implements EngineListener {
     public void groupChanged(String group, VrrpState from, VrrpState to) {
         groups.put(group, to);
         LOG.info(LogRateLimiter.ALWAYS, "VRRP_Group({}) Syncing instances to {} state", group, to);
-        timeline.add(Timeline.Kind.GROUP, group, to.name(), "", "");
         next.accept(NotifyEvent.ofGroup(group, to));
     }
 
@@ -107,13 +140,11 @@ public final class TransitionLog implements EngineListener {
     @Override
     public void vipConflict(InstanceSpec instance, VipConflict conflict) {
         LOG.warn("({}) vip conflict: {} while this host is MASTER; {}", instance.name(), conflict, VipConflict.ADVICE);
-        timeline.add(Timeline.Kind.CONFLICT, instance.name(), "conflict", conflict.toString(), "");
     }
 
     @Override
     public void vipConflictEnded(InstanceSpec instance, VipConflict conflict) {
         LOG.info("({}) vip conflict is over: {} no longer", instance.name(), conflict);
-        timeline.add(Timeline.Kind.CONFLICT, instance.name(), "conflict over", conflict + " no longer", "");
     }
 
     @Override

@@ -192,7 +192,6 @@ class AgentMetricsTest {
                 some.peers(),
                 some.alerts(),
                 some.process(),
-                some.timeline(),
                 List.of());
     }
 
@@ -248,7 +247,6 @@ class AgentMetricsTest {
                         false),
                 AlertStatus.OFF,
                 new AgentStatus.ProcessCounters(1, 2, 3, 4, 5, true, Map.of(HttpRefusal.SLOW_READER, 6L)),
-                List.of(),
                 List.of());
     }
 

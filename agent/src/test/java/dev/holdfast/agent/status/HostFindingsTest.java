@@ -51,7 +51,6 @@ class HostFindingsTest {
                 PeersStatus.OFF,
                 AlertStatus.OFF,
                 new AgentStatus.ProcessCounters(0, 0, 0, 0, 0, httpOpen, Map.of()),
-                List.of(),
                 List.of());
     }
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.http.ServerSentEvents.Feed;
 import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.HostReport;
@@ -36,6 +37,11 @@ class StatusPageFeedTest {
         private volatile boolean wedged;
         private volatile boolean hung;
         private volatile String error = "";
+
+        @Override
+        public List<Event> history() {
+            return List.of();
+        }
 
         @Override
         public Optional<HostReport> own() {

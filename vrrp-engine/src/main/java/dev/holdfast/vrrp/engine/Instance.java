@@ -115,6 +115,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private VrrpAction.@Nullable StateChanged unreportedTransition;
     private EventTime since = EventTime.now();
+    private long lastTransitionNanos;
 
     /** Without resignations, because those may still arrive after a hand-over. */
     private long advertsAtTransition;
@@ -627,6 +628,16 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         if (changed != null) {
             unreportedTransition = null;
             services.listener().stateChanged(spec, changed.from(), changed.to(), changed.reason(), detail(changed));
+            if (changed.from() == VrrpState.MASTER || changed.to() == VrrpState.MASTER) {
+                services.listener()
+                        .moved(
+                                spec,
+                                changed.to() == VrrpState.MASTER,
+                                changed.reason(),
+                                lastAdvert.senderSince(lastTransitionNanos),
+                                lastAdvert.age(now));
+            }
+            lastTransitionNanos = now;
         }
     }
 

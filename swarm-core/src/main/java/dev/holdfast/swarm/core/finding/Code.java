@@ -35,6 +35,8 @@ public enum Code {
     HEALING_BLOCKED(Severity.WARNING, Scope.HOST),
     /** A person or a script has forced a new cluster within the last day. */
     FORCED_BY_OTHERS(Severity.WARNING),
+    /** Docker was forced and not restarted since, so it can force again by itself. */
+    RESTART_PENDING(Severity.WARNING),
     /** A Swarm has several managers, and this agent has no secret to talk to their agents. */
     NO_SECRET(Severity.WARNING),
     /** The clocks of two hosts differ. */

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.force.Obstacles;
 import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.services.Aftermath;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Storage;
 import dev.holdfast.swarm.core.world.World;
@@ -57,6 +58,32 @@ public final class ForceFindings {
                             "If a script did it, remove that script. By hand, use: holdfast heal now")));
         }
         return found;
+    }
+
+    /** The engine keeps the option to force until it restarts. The ingress load balancer from before the force lives just as long. */
+    static List<Finding> restartPending(World world, Plan restart, String host) {
+        if (world.memory().announcements().stale().isEmpty()
+                || restart instanceof Plan.Act
+                || restart instanceof Plan.Wait) {
+            return List.of();
+        }
+        ForeignForce byHand = world.memory().foreignForce();
+        boolean forcedHere = Aftermath.of(world).isPresent()
+                || (byHand != null
+                        && world.ownManager()
+                                .filter(own -> own.hostname().equals(byHand.host()))
+                                .isPresent());
+        return !forcedHere
+                ? List.of()
+                : List.of(new Finding(
+                        Code.RESTART_PENDING,
+                        host,
+                        "Restart Docker on " + host
+                                + " once the other managers are back: it was forced, and until then a disk error makes it force again.",
+                        List.of(
+                                "sudo holdfast handover   # if this host holds the address",
+                                "sudo systemctl restart docker   # stops this host's tasks once more",
+                                "sudo holdfast test")));
     }
 
     private static String remedy(Reason obstacle) {

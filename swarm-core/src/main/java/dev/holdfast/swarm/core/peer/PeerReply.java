@@ -31,6 +31,9 @@ public sealed interface PeerReply {
     /** The peer's status, and the time on its clock. */
     record Status(Document status, long epochSecond) implements PeerReply {}
 
+    /** The notes that the caller lacks. */
+    record Notes(Document letter) implements PeerReply {}
+
     /** JSON that may be longer than a message. It travels compressed. */
     record Document(String json) {}
 

@@ -15,6 +15,9 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
@@ -30,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -311,5 +315,22 @@ class RestartEngineTest {
         pi.created = pi.now();
         pi.users = Set.of("web");
         assertThat(pi.run(90).count(Action.RESTART_ENGINE)).isZero();
+    }
+
+    @Test
+    void aRestartThatIsLeftToAPersonStaysAWarningUntilItIsDone() {
+        Function<ForcedHost, List<Code>> codes = host -> Findings.of(host.scene.round(), "m1").stream()
+                .map(Finding::code)
+                .toList();
+        assertThat(codes.apply(new ForcedHost().force().run(120))).doesNotContain(Code.RESTART_PENDING);
+
+        ForcedHost host = new ForcedHost().forceWithoutBalancer().run(20).othersTakeTheTask();
+        host.scene.tick(Duration.ofDays(3));
+        assertThat(codes.apply(host.run(60))).contains(Code.RESTART_PENDING);
+
+        host.scene.engine(SwarmState.DOCKER_DOWN).round();
+        host.gossip = "restarted";
+        host.created = host.now();
+        assertThat(codes.apply(host.managers(3, 3).run(30))).doesNotContain(Code.RESTART_PENDING);
     }
 }

@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.engine.advert;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -68,6 +69,11 @@ public final class LastAdvert {
     /** Who sent it, if it came after that time. */
     public Optional<IpAddress> senderSince(long nanos) {
         return sender().filter(_ -> atNanos - nanos > 0);
+    }
+
+    /** How long ago it came. */
+    public Duration age(long now) {
+        return Duration.ofNanos(now - atNanos);
     }
 
     /** Describes the advert's part in a transition; empty if it had none. */

@@ -3,7 +3,10 @@ package dev.holdfast.vrrp.engine.status;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
+import java.util.Optional;
 
 /** Receives the engine's events. Called on the event loop: must return at once and never block. */
 public interface EngineListener {
@@ -18,6 +21,22 @@ public interface EngineListener {
      * @param detail what exactly, for the log ("10.0.0.61 has priority 100"); may be empty
      */
     void stateChanged(InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail);
+
+    /**
+     * Follows {@link #stateChanged} if the instance has become MASTER, or has ceased to be.
+     *
+     * @param instance the instance
+     * @param taken whether it is MASTER now
+     * @param reason why
+     * @param other the router that it heard last; empty if it heard none in the state that it left
+     * @param silence how long ago that was
+     */
+    default void moved(
+            InstanceSpec instance,
+            boolean taken,
+            TransitionReason reason,
+            Optional<IpAddress> other,
+            Duration silence) {}
 
     /**
      * Another host acted as MASTER too, and has been quiet for some seconds. The instance stayed MASTER all the time.

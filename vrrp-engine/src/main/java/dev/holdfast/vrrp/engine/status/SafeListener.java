@@ -3,7 +3,10 @@ package dev.holdfast.vrrp.engine.status;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,6 +18,16 @@ public record SafeListener(EngineListener delegate) implements EngineListener {
     public void stateChanged(
             InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {
         safely(() -> delegate.stateChanged(instance, from, to, reason, detail));
+    }
+
+    @Override
+    public void moved(
+            InstanceSpec instance,
+            boolean taken,
+            TransitionReason reason,
+            Optional<IpAddress> other,
+            Duration silence) {
+        safely(() -> delegate.moved(instance, taken, reason, other, silence));
     }
 
     @Override

@@ -1,0 +1,46 @@
+package dev.holdfast.agent.history;
+
+import dev.holdfast.agent.text.Printable;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import java.time.Duration;
+
+/**
+ * What one host has done or seen.
+ *
+ * @param text empty if it is not worth a line
+ * @param age how long before it was written down it happened
+ */
+record Fact(Step step, Event.Kind kind, String key, String text, Duration age) {
+    /** The key of a lost host starts with this. */
+    static final String HOST = "host/";
+
+    /** So does that of a host which hears no other. */
+    static final String ALONE = "alone/";
+
+    private static final int MAX_TEXT = 400;
+    private static final int MAX_KEY = 300;
+
+    /** How it relates to other facts with its key. */
+    enum Step implements LabelledEnum {
+        /** Only this host can know it. */
+        HAPPENS,
+        /** Other hosts may see the same. */
+        BEGINS,
+        ENDS,
+        /** This host has left an address to another, which may tell of that itself. */
+        YIELDS
+    }
+
+    Fact {
+        key = cut(key, MAX_KEY);
+        text = cut(text, MAX_TEXT);
+    }
+
+    private static String cut(String text, int length) {
+        return Printable.line(text.length() <= length ? text : text.substring(0, length - 3) + "...");
+    }
+
+    Fact olderBy(Duration time) {
+        return new Fact(step, kind, key, text, age.plus(time));
+    }
+}

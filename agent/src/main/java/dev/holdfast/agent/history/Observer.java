@@ -1,0 +1,139 @@
+package dev.holdfast.agent.history;
+
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Turns what this host sees, look by look, into facts. It compares with the story, so a restart repeats nothing. No clock and no I/O. */
+final class Observer {
+    /** A new agent needs so long to find all that the last one had found. */
+    private static final Duration FINDS_AGAIN = Duration.ofSeconds(90);
+
+    /** The notes of older calls may have been dropped. */
+    private static final Duration CALL_IS_NEWS = Duration.ofHours(1);
+
+    private final Moment started;
+    private final Set<String> begunInThisRun = new HashSet<>();
+    private Map<Pending, Moment> pending = Map.of();
+    private Set<String> calls = Set.of();
+
+    private record Pending(Fact.Step step, String key, boolean silent) {}
+
+    Observer(Moment started) {
+        this.started = started;
+    }
+
+    /** {@return what is new} */
+    List<Fact> look(Sight sight, Story story) {
+        List<Fact> facts = new ArrayList<>();
+        Map<Pending, Moment> waiting = new HashMap<>();
+        Map<String, Note> open = story.openOn(sight.self());
+        begunInThisRun.retainAll(open.keySet());
+        for (Troubles.Change change : Troubles.changes(sight, open)) {
+            Fact fact = change.fact();
+            Pending id = new Pending(fact.step(), fact.key(), fact.text().isEmpty());
+            Moment since = pending.getOrDefault(id, sight.now());
+            if (since.isWithin(change.hold(), sight.now()) || mayBeFoundAgain(change, sight.now())) {
+                waiting.put(id, since);
+            } else {
+                facts.add(fact.age().isZero() ? fact.olderBy(sight.now().since(since)) : fact);
+                begunInThisRun.add(fact.key());
+            }
+        }
+        pending = waiting;
+        sight.world().ifPresent(world -> facts.addAll(newCalls(sight, world, story)));
+        return facts;
+    }
+
+    private boolean mayBeFoundAgain(Troubles.Change change, Moment now) {
+        return change.fact().step() == Fact.Step.ENDS
+                && !change.hold().isZero()
+                && !begunInThisRun.contains(change.fact().key())
+                && started.isWithin(FINDS_AGAIN, now);
+    }
+
+    /** They come from the journal, which also has the call during which the last run died. */
+    private List<Fact> newCalls(Sight sight, World world, Story story) {
+        List<Fact> facts = new ArrayList<>();
+        Set<String> recent = new HashSet<>();
+        for (History.Entry entry : world.history().entries()) {
+            if (!entry.wasMade() || !entry.ended().isWithin(CALL_IS_NEWS, sight.now())) {
+                continue;
+            }
+            String key = entry.action().label() + "/" + Long.toHexString(entry.id()) + "/"
+                    + entry.result().label();
+            recent.add(key);
+            if (!calls.contains(key)
+                    && story.notes().stream()
+                            .noneMatch(note -> note.fact().key().equals(key))) {
+                facts.add(new Fact(
+                        Fact.Step.HAPPENS,
+                        entry.action() == Action.FORCE ? Event.Kind.FORCED : Event.Kind.ACTED,
+                        key,
+                        sentence(sight.self(), entry, world),
+                        sight.now().since(entry.begun())));
+            }
+        }
+        calls = recent;
+        return facts;
+    }
+
+    private static String sentence(String self, History.Entry entry, World world) {
+        String deed = deed(entry.call(), world);
+        // The last steps of a procedure are tried again at once. One that keeps failing ends in a refusal.
+        if (deed.isEmpty()
+                || (entry.result() == Result.FAILURE && entry.action().step() == Action.Step.FINISHES)) {
+            return "";
+        }
+        return self + " " + deed
+                + switch (entry.result()) {
+                    case FAILURE -> ", but the call fails: " + entry.answer();
+                    case UNKNOWN -> "; the agent ends before it learns the result";
+                    default -> ": " + entry.act().reason().text();
+                };
+    }
+
+    private static String deed(Call call, World world) {
+        String subject = call.subject();
+        String node = world.memory().tasks().host(subject);
+        return switch (call) {
+            case Call.Force _ -> "forces a new cluster, which restarts its tasks";
+            case Call.RestartEngine _ -> "restarts Docker";
+            case Call.ReviveNetwork _ -> "stops its node and forces again";
+            case Call.StartContainer _ -> "starts the container %.12s".formatted(subject);
+            case Call.StartService _ ->
+                "starts the service "
+                        + world.memory().tasks().services().stream()
+                                .map(TaskMap.Service::spec)
+                                .filter(spec -> spec.id().equals(subject))
+                                .map(SwarmService::name)
+                                .findFirst()
+                                .orElse(subject);
+            case Call.RemoveLink _ -> "removes the link " + subject;
+            case Call.Reconnect _ -> "resets its connection to " + subject;
+            case Call.Leave _ -> "leaves the Swarm";
+            case Call.Join _ -> "joins the Swarm";
+            case Call.Promote _ -> "promotes " + node;
+            case Call.Demote _ -> "demotes " + node;
+            case Call.Remove _ -> "removes the node " + node;
+            case Call.PutBack _ -> "puts back " + subject;
+            case Call.Pin pin -> "pins " + Call.Tie.text(pin.ties());
+            case Call.Unpin unpin -> "unpins " + Call.Tie.text(unpin.ties());
+            case Call.Pause _ -> "pauses the node " + node;
+            case Call.Resume _ -> "resumes the node " + node;
+            case Call.StartNode _, Call.AbortJoin _, Call.Label _, Call.Attach _, Call.EndRejoin _ -> "";
+        };
+    }
+}

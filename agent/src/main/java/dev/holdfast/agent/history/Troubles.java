@@ -1,0 +1,362 @@
+package dev.holdfast.agent.history;
+
+import dev.holdfast.agent.history.Event.Kind;
+import dev.holdfast.agent.text.Layout;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.data.Outage;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Which of the things that a host sees belong in the history, in which words, and how long they must last first. Pure. */
+final class Troubles {
+    private static final String QUORUM = "quorum";
+    private static final String SERVICES = "services";
+
+    /** Until the next look. */
+    private static final Duration BRIEFLY = Duration.ofSeconds(4);
+
+    /** Longer than the pause of the checks after a node has come or gone. */
+    private static final Duration A_WHILE = Duration.ofSeconds(19);
+
+    /** Longer than a usual deployment or election, and than the time between two comparisons of the hosts. */
+    private static final Duration LONG = Duration.ofSeconds(44);
+
+    /** Tasks that are missing later are not put down to a lost host. */
+    private static final Duration BLAME = Duration.ofMinutes(5);
+
+    private static final int MAX_ERRORS = 20;
+
+    /** Only a leader shows these, and they come and go with ordinary changes. */
+    private static final Set<Code> FROM_LEADER = EnumSet.of(
+            Code.NODE_DOWN,
+            Code.NETWORK_BROKEN,
+            Code.SERVICE_UNREACHED,
+            Code.SERVICES_NOT_WHOLE,
+            Code.WAITS_FOR_HOST,
+            Code.DATA_LEFT_BEHIND);
+
+    /** A beginning or an end, which counts once it has been seen for {@code hold}. */
+    record Change(Fact fact, Duration hold) {}
+
+    private final Sight sight;
+    private final String self;
+    private final Map<String, Note> open;
+    private final List<String> silent;
+    private final Map<String, Change> seen = new LinkedHashMap<>();
+
+    private Troubles(Sight sight, Map<String, Note> open) {
+        this.sight = sight;
+        this.self = sight.self();
+        this.open = open;
+        this.silent = sight.silent();
+    }
+
+    /** {@return how the sight differs from the troubles that are {@code open} in the history} */
+    static List<Change> changes(Sight sight, Map<String, Note> open) {
+        Troubles now = new Troubles(sight, open);
+        now.hosts();
+        sight.round().ifPresent(now::swarm);
+        sight.findings().forEach(now::finding);
+        long room = MAX_ERRORS
+                - open.values().stream()
+                        .filter(note -> note.fact().kind() == Kind.ERROR)
+                        .count();
+        List<Change> changes = new ArrayList<>();
+        for (Change change : now.seen.values()) {
+            if (!open.containsKey(change.fact().key()) && (change.fact().kind() != Kind.ERROR || room-- > 0)) {
+                changes.add(change);
+            }
+        }
+        open.values().stream()
+                .map(Note::fact)
+                .filter(began -> !now.seen.containsKey(began.key()))
+                .forEach(began -> now.end(began).ifPresent(changes::add));
+        return changes;
+    }
+
+    private void see(Kind kind, String key, String text, Duration age, Duration hold) {
+        Fact fact = new Fact(Fact.Step.BEGINS, kind, key, text, age);
+        seen.putIfAbsent(fact.key(), new Change(fact, hold));
+    }
+
+    private void hosts() {
+        if (silent.size() > 1
+                && silent.equals(sight.members())
+                && silent.stream().noneMatch(host -> open.containsKey(Fact.HOST + host))) {
+            lose(
+                    Fact.ALONE + self,
+                    silent.getFirst(),
+                    self + " has lost contact with all other hosts (" + Excerpt.join(", ", silent)
+                            + "): they are down, or it is cut off");
+            return;
+        }
+        for (String host : silent) {
+            lose(
+                    Fact.HOST + host,
+                    host,
+                    host
+                            + (hasLeft(host)
+                                    ? " is away: its agent was stopped"
+                                    : " is lost: " + self + " hears nothing from it"));
+        }
+    }
+
+    /** An upgrade is no news. And after a start or a cut, the hosts are heard one by one. */
+    private void lose(String key, String host, String text) {
+        boolean expected = hasLeft(host)
+                || sight.silence(host)
+                        .filter(time -> time.compareTo(A_WHILE) < 0)
+                        .isEmpty();
+        see(
+                Kind.HOST_LOST,
+                key,
+                text,
+                hasLeft(host) ? Duration.ZERO : sight.silence(host).orElse(Duration.ZERO),
+                expected ? A_WHILE : BRIEFLY);
+    }
+
+    private boolean hasLeft(String host) {
+        return sight.hosts().named(host).map(Hosts.Host::left).isPresent();
+    }
+
+    private void swarm(Round round) {
+        World world = round.world();
+        Timed<Engine.Reading> poll = world.engine().poll();
+        Optional<History.Entry> force = world.history()
+                .running()
+                .filter(entry -> entry.action() == Action.FORCE)
+                .or(() -> world.history()
+                        .last(Action.FORCE)
+                        .filter(entry -> entry.result() != Result.FAILURE
+                                && entry.ended().isWithin(BRIEFLY.multipliedBy(2), sight.now())));
+        if (poll != null && world.engine().is(SwarmState.NO_LEADER) && sight.isBlind()) {
+            see(
+                    Kind.QUORUM_LOST,
+                    QUORUM,
+                    "the Swarm has lost its quorum, as far as " + self + " can see",
+                    sight.now().since(poll.since()),
+                    force.isPresent() ? Duration.ZERO : BRIEFLY);
+            refusal(round.plan(Rules.FORCE));
+            // A host that is cut off would miss all that runs elsewhere.
+            if (world.settings().heal().askedWitnesses().stream().allMatch(witness -> answers(witness, world))) {
+                lack(
+                        Outage.of(world, world.engine().leaderSeen()).missing(),
+                        sinceLoss().orElse(sight.now().since(world.engine().leaderSeen())));
+            }
+        } else if (!silent.isEmpty() && !world.nodes().stream().allMatch(SwarmNode::isReady)) {
+            sinceLoss()
+                    .ifPresent(age -> ServiceHealth.of(world)
+                            .ifPresent(health -> lack(
+                                    health.faults().stream()
+                                            .filter(fault ->
+                                                    fault.countsTasks() && fault.state() == CheckResult.State.FAILED)
+                                            .map(CheckResult::service)
+                                            .toList(),
+                                    age)));
+        }
+        // The force has its own line.
+        force.filter(entry -> !entry.call().tasks().isEmpty())
+                .ifPresent(entry ->
+                        see(Kind.SERVICES_DOWN, SERVICES, "", sight.now().since(entry.begun()), Duration.ZERO));
+    }
+
+    private static boolean answers(Witness witness, World world) {
+        return world.answer(new Question.AskWitness(witness))
+                .filter(answer -> answer.outcome() == Witness.Outcome.ANSWERED)
+                .isPresent();
+    }
+
+    /** A host dies up to a second after its last report. */
+    private Optional<Duration> sinceLoss() {
+        return silent.stream()
+                .flatMap(host -> sight.silence(host).stream())
+                .filter(time -> time.compareTo(BLAME) < 0)
+                .max(Comparator.naturalOrder())
+                .map(time -> time.minusSeconds(1));
+    }
+
+    private void lack(List<String> services, Duration age) {
+        List<String> news = services.stream()
+                .distinct()
+                .filter(service -> !hasOwnError(service))
+                .toList();
+        if (!news.isEmpty()) {
+            see(
+                    Kind.SERVICES_DOWN,
+                    SERVICES,
+                    "services have lost tasks: " + Excerpt.join(", ", news),
+                    age,
+                    Duration.ZERO);
+        }
+    }
+
+    private boolean hasOwnError(String service) {
+        return waitsForHost(service)
+                || FROM_LEADER.stream().anyMatch(code -> open.containsKey(code.label() + "/" + service));
+    }
+
+    private boolean waitsForHost(String service) {
+        return sight.findings().stream()
+                .anyMatch(found ->
+                        found.code() == Code.WAITS_FOR_HOST && found.subject().equals(service));
+    }
+
+    private void refusal(Plan plan) {
+        String key = "heal/" + plan.reasonLabel() + "@" + self;
+        switch (plan) {
+            case Plan.Refuse _ ->
+                see(Kind.REFUSED, key, self + " does not heal the Swarm: " + plan.withLabel(), Duration.ZERO, BRIEFLY);
+            case Plan.Would _ ->
+                see(
+                        Kind.REFUSED,
+                        key,
+                        self + " would heal the Swarm, but its policy is observe",
+                        Duration.ZERO,
+                        BRIEFLY);
+            case Plan.Wait _
+            when plan.reason() != Reason.HOLD && plan.reason() != Reason.STALE_EVIDENCE ->
+                see(
+                        Kind.REFUSED,
+                        key,
+                        self + " does not heal the Swarm yet: " + plan.withLabel(),
+                        Duration.ZERO,
+                        A_WHILE);
+            default -> {}
+        }
+    }
+
+    private void finding(Finding found) {
+        Code code = found.code();
+        Kind kind = switch (code) {
+            case FORCED_BY_OTHERS, QUORUM_OVERRULED -> Kind.FORCED;
+            case REPAIR_REFUSED -> Kind.REFUSED;
+            default -> code.severity() == Code.Severity.ERROR ? Kind.ERROR : null;
+        };
+        if (kind == null || (hasOtherLine(found) && !open.containsKey(found.key()))) {
+            return;
+        }
+        String text = code == Code.SWARM_NO_LEADER
+                ? self + " has no contact with a leader of the Swarm"
+                : Layout.sentence(found);
+        boolean mayPass = FROM_LEADER.contains(code)
+                || code == Code.SWARM_NO_LEADER
+                || found.host().isEmpty();
+        see(
+                kind,
+                found.key(),
+                text + " [" + code.label() + "]",
+                Duration.ZERO,
+                mayPass ? LONG : code == Code.DOCKER_DOWN ? A_WHILE : BRIEFLY);
+    }
+
+    private boolean hasOtherLine(Finding found) {
+        return switch (found.code()) {
+            case SWARM_NO_LEADER -> open.containsKey(QUORUM);
+            case NODE_DOWN -> !silent.isEmpty() || sight.anotherReports(SwarmState.DOCKER_DOWN);
+            case SERVICES_NOT_WHOLE -> waitsForHost(found.subject());
+            default -> false;
+        };
+    }
+
+    /** {@return the end of a trouble that is not seen; empty if this host can't tell} */
+    private Optional<Change> end(Fact began) {
+        String key = began.key();
+        String subject = key.substring(key.indexOf('/') + 1);
+        String label = key.replaceFirst("/.*", "");
+        return switch (began.kind()) {
+            case HOST_LOST -> {
+                if (key.startsWith(Fact.ALONE)) {
+                    yield over(
+                            Kind.HOST_BACK,
+                            key,
+                            silent.equals(sight.members()) ? "" : self + " hears other hosts again",
+                            Duration.ZERO);
+                }
+                yield sight.members().contains(subject)
+                        ? over(Kind.HOST_BACK, key, subject + " is back", Duration.ZERO)
+                        : over(Kind.HOST_BACK, key, "", A_WHILE);
+            }
+            case QUORUM_LOST -> {
+                boolean back = sight.anotherReports(SwarmState.HAS_LEADER)
+                        || sight.world().filter(World::hasLeader).isPresent();
+                yield sight.isBlind()
+                        ? Optional.empty()
+                        : over(
+                                Kind.QUORUM_BACK,
+                                key,
+                                back ? "the Swarm has a leader again, as " + self + " sees" : "",
+                                Duration.ZERO);
+            }
+            case SERVICES_DOWN -> sight.isBlind() ? Optional.empty() : servicesBack();
+            case ERROR ->
+                sight.isBlind() && FROM_LEADER.contains(Code.of(label))
+                        ? Optional.empty()
+                        : over(
+                                Kind.ERROR_OVER,
+                                key,
+                                "the error " + label + " is over (" + subject.replace("@", " on ") + ")",
+                                A_WHILE);
+            default -> over(began.kind(), key, "", LONG);
+        };
+    }
+
+    private Optional<Change> servicesBack() {
+        ServiceHealth health = sight.world()
+                .filter(World::hasLeader)
+                .flatMap(ServiceHealth::of)
+                .orElse(null);
+        if (health == null) {
+            // This host is no manager any more.
+            return over(Kind.SERVICES_BACK, SERVICES, "", LONG);
+        }
+        List<String> lacking = health.faults().stream()
+                .map(CheckResult::service)
+                .filter(name -> !name.isEmpty())
+                .distinct()
+                .toList();
+        if (!health.isKnown()
+                || !health.networkUp()
+                || health.faults().stream().anyMatch(fault -> fault.state() == CheckResult.State.NOT_KNOWN_YET)
+                || !lacking.stream().allMatch(this::hasOwnError)
+                || lacking.size() >= Math.max(1, health.services())) {
+            return Optional.empty();
+        }
+        return over(
+                Kind.SERVICES_BACK,
+                SERVICES,
+                lacking.isEmpty()
+                        ? "all services run again"
+                        : "all services but " + Excerpt.join(", ", lacking) + " run again",
+                A_WHILE);
+    }
+
+    private static Optional<Change> over(Kind kind, String key, String text, Duration hold) {
+        return Optional.of(new Change(new Fact(Fact.Step.ENDS, kind, key, text, Duration.ZERO), hold));
+    }
+}

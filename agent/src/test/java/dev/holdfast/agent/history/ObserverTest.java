@@ -1,0 +1,103 @@
+package dev.holdfast.agent.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.status.Reports;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.gate.OwnReport;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Host a, beside b and c, looks every five seconds. */
+class ObserverTest {
+    private Moment now = new Moment(0, Instant.EPOCH);
+    private final Notebook notebook = new Notebook("a", () -> now);
+    private final Map<String, Hosts.Host> heard = new TreeMap<>();
+    private Observer observer = new Observer(now);
+    private World world = Reports.world(SwarmState.HAS_LEADER, null, 0);
+
+    /** Each step has its seconds, and what is wrong meanwhile. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            a quiet day          | 600                                               |
+            a hiccup             | 5 b, 60                                           |
+            a host               | 60 b, 5                                           | host-lost host-back
+            all others           | 60 b c, 10 c, 5                                   | host-lost host-back
+            only one returns     | 60 b c, 60 c                                      | host-lost host-lost host-back
+            its node is no news  | 120 b node-down, 20 node-down, 60                 | host-lost host-back
+            a warning            | 600 data-not-pinned                               |
+            a deployment         | 30 services-not-whole, 60                         |
+            an error that flaps  | 10 task-frozen, 10, 10 task-frozen, 60            | error error-over
+            a restart            | 60 b task-frozen, 60 b restart, 60 b task-frozen  | host-lost error
+            mended by a restart  | 60 task-frozen, 120 restart                       | error error-over
+            an election          | 5 leaderless, 60                                  |
+            a refusal            | 90 leaderless swarm-no-leader refuses, 60         | quorum-lost refused quorum-back
+            unknown is not over  | 60 waits-for-host, 90 leaderless                  | error quorum-lost
+            a force, told once   | 30 leaderless, 5 force, 60 restart                | quorum-lost quorum-back forced
+            a force by hand      | 60 forced-by-others, 120                          | forced
+            """)
+    void tellsWhatLasts(String name, String steps, String kinds) {
+        look(List.of());
+        for (String step : steps.split(", ", -1)) {
+            List<String> words = List.of(step.split(" ", -1));
+            if (words.contains("restart")) {
+                observer = new Observer(now);
+                heard.clear();
+            }
+            for (int i = 0; i < Integer.parseInt(words.getFirst()); i += 5) {
+                look(words);
+            }
+        }
+        assertThat(notebook.story().events().stream()
+                        .map(event -> event.kind().label())
+                        .collect(Collectors.joining(" ")))
+                .isEqualTo(Objects.toString(kinds, ""));
+    }
+
+    private void look(List<String> wrong) {
+        world = Reports.polled(
+                world, wrong.contains("leaderless") ? SwarmState.NO_LEADER : SwarmState.HAS_LEADER, null, 3);
+        now = world.now();
+        if (wrong.contains("force")) {
+            Plan.Act force = new Plan.Act(new Call.Force(null, List.of(), Set.of(), List.of()), Reason.QUORUM_LOST, "");
+            world = world.after(
+                    new Observation.Recorded(History.Entry.begin(1, force, now).end(Result.SUCCESS, "", now)));
+        }
+        List<String> members = List.of("b", "c");
+        members.stream()
+                .filter(host -> !wrong.contains(host))
+                .forEach(host -> heard.put(host, Hosts.Host.of(OwnReport.withoutSwarm(host, false), now)));
+        Plan plan = wrong.contains("refuses") ? new Plan.Refuse(Reason.DATA_AT_RISK, "") : Plan.allWell();
+        Sight sight = new Sight(
+                "a",
+                now,
+                members,
+                new Hosts(false, 3, List.copyOf(heard.values()), Set.of(), Map.of()),
+                Optional.of(new Round(world, Map.of(Rules.FORCE, plan), List.of(), Map.of())),
+                wrong.stream()
+                        .map(word -> new Finding(Code.of(word), "it", "text", "").foundHere("a"))
+                        .toList());
+        notebook.write("a", observer.look(sight, notebook.story()));
+    }
+}
