@@ -42,7 +42,12 @@ class DocumentationTest {
     @ParameterizedTest
     @MethodSource("configurations")
     void everyConfigurationInTheDocumentsLoads(String block, @TempDir Path folder) throws Exception {
-        Path file = Files.writeString(folder.resolve("holdfast.conf"), block);
+        // A block without an instance of its own is added to what init writes.
+        String base = block.contains("virtual-router-id") ? "" : """
+                holdfast.vrrp.instances.VI_1 { interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.70/24"] }
+                holdfast.peers.secret.file = "/etc/holdfast/holdfast.secret"
+                """;
+        Path file = Files.writeString(folder.resolve("holdfast.conf"), base + block);
 
         assertThat(ConfigLoader.loadForCheck(file).config().vrrp().instances()).isNotEmpty();
     }
@@ -54,6 +59,25 @@ class DocumentationTest {
         assertThat(SUBCOMMAND.matcher(read(ROOT.resolve("README.md"))).results())
                 .isNotEmpty()
                 .allSatisfy(command -> assertThat(dev).contains("\n  " + command.group(1) + ")"));
+    }
+
+    /** TutorialTest runs those of the tutorial. */
+    @Test
+    void theReadmeSetsHostsUpWithTheCommandsOfTheTutorial() {
+        List<String> readme = commandsOnHosts("README.md");
+
+        assertThat(readme).contains("sudo holdfast alerts test");
+        assertThat(commandsOnHosts("docs/tutorial.md")).containsSubsequence(readme);
+    }
+
+    private static List<String> commandsOnHosts(String page) {
+        return Pattern.compile("(?s)```sh\\n(# on .*?)```")
+                .matcher(read(ROOT.resolve(page)))
+                .results()
+                .flatMap(block -> block.group(1).lines())
+                .map(line -> line.replaceFirst(" +#.*", ""))
+                .filter(line -> !line.isEmpty())
+                .toList();
     }
 
     /** Every user replaces this file. If a package changes it too, dpkg stops with a question while the agent is down. */
@@ -82,7 +106,8 @@ class DocumentationTest {
     @MethodSource("commandLines")
     void everyCommandLineInTheDocumentsIsUnderstood(String line, @TempDir Path folder) {
         List<String> words = new ArrayList<>(List.of(line.split("\\s+", -1)));
-        if (Stream.of("status", "heal", "handover", "dropped", "reload").anyMatch(line::startsWith)) {
+        if (Stream.of("status", "heal", "handover", "dropped", "reload", "history", "alerts")
+                .anyMatch(line::startsWith)) {
             words.addAll(List.of("--run-dir", folder.toString()));
         }
         if (Stream.of("init", "join", "token", "sign", "forget", "address").anyMatch(line::startsWith)) {

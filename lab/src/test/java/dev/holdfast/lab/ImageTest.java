@@ -51,7 +51,7 @@ class ImageTest {
 
     @Test
     void eachJarHasItsReasonInTheDesignAndEachReasonItsJar() throws IOException {
-        String design = Files.readString(ROOT.resolve("docs/design.md"));
+        String design = Files.readString(ROOT.resolve("docs/contributing/design.md"));
         String table = design.substring(design.indexOf("| jars | why they are there |"));
         Set<String> named = table.lines()
                 .takeWhile(line -> line.startsWith("|"))

@@ -84,7 +84,7 @@ class ReleaseTest {
         return host.run("sh", "-ec", script).orThrow().out();
     }
 
-    /** The README word for word, on Debian 13 and 12. */
+    /** On Debian 13 and 12. */
     @Test
     void threeHostsInstallShareAnAddressAndKeepItThroughAnUpgrade(Lab lab) {
         serve(lab);

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
-/** Where Holdfast means to differ, and why. docs/keepalived.md tells users of each. */
+/** Where Holdfast means to differ, and why. docs/reference/keepalived.md tells users of each. */
 final class KnownDifferences {
     private record Known(String kind, BiPredicate<Difference, String> when, String reason) {}
 

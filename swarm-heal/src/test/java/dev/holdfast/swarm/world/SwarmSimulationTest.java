@@ -29,7 +29,7 @@ class SwarmSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("holdfast.simulation.schedules", USUAL);
     private static final Setup GUARDED = Setup.of(HealMode.GUARDED);
 
-    /** The worlds behind the figures in docs/healing-quorum.md. */
+    /** The worlds behind the figures in docs/contributing/trials.md. */
     private static final int COMPARED = 2_000;
 
     /** What chance seldom brings: an overruled majority that must join again, and a node that stays stopped. */

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /**
  * The hosts of a cluster. Every agent keeps a copy and merges the others' into it, in any order. So one host can make a
  * change, also while others are away. Promises wait until the change is {@linkplain #confirmedBy confirmed};
- * {@code docs/healing-quorum.md} explains why. Pure.
+ * {@code docs/contributing/promises.md} explains why. Pure.
  *
  * @param entries by name, with the forgotten hosts
  * @param signing never goes back
