@@ -1,8 +1,8 @@
-# Holdfast as a container on the host's network; docs/install.md says how it is run.
+# Holdfast as a container: docs/how-to/container.md. A release's image comes from deploy/oci/build, with the same settings.
 #
 # BUILD_IMAGE: whatever ./dev build can run in. It is left alone where agent/target/holdfast has been built already, so that an
 #              engine without access to anything can make the image too.
-# BASE_IMAGE:  whatever has a C library at least as new as the build's. No shell is needed, unless hooks are shell scripts.
+# BASE_IMAGE:  whatever has bash, coreutils, util-linux and a C library at least as new as the build's.
 ARG BUILD_IMAGE=debian:trixie
 ARG BASE_IMAGE=debian:trixie-slim
 
@@ -12,14 +12,13 @@ WORKDIR /src
 RUN [ -x agent/target/holdfast/bin/holdfast ] || ./dev build \
  && mkdir -p /out/usr/lib /out/usr/bin /out/etc/holdfast /out/run/holdfast /out/var/lib/holdfast \
  && cp -a agent/target/holdfast /out/usr/lib/ \
- && cat agent/src/image/java.options deploy/container.options > /out/usr/lib/holdfast/lib/container.options \
+ && cp deploy/oci/entrypoint deploy/oci/healthcheck /out/usr/lib/holdfast/lib/ \
  && ln -s ../lib/holdfast/bin/holdfast /out/usr/bin/holdfast
 
 FROM ${BASE_IMAGE}
 COPY --from=build /out /
-# Without it Java has no name for files with letters beyond ASCII.
-ENV LANG=C.UTF-8
-# Java by itself, with the options of bin/holdfast, which is a shell script.
-ENTRYPOINT ["/usr/lib/holdfast/runtime/bin/java", "@/usr/lib/holdfast/lib/container.options"]
+ENV LANG=C.UTF-8 HOLDFAST_CONTAINER=1
+HEALTHCHECK --interval=30s --timeout=20s --start-period=30s --retries=2 CMD ["/usr/lib/holdfast/lib/healthcheck"]
+ENTRYPOINT ["/usr/lib/holdfast/lib/entrypoint"]
 CMD ["run", "-c", "/etc/holdfast/holdfast.conf"]
 STOPSIGNAL SIGTERM

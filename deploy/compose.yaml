@@ -1,4 +1,6 @@
-# Holdfast as a container: docker compose -f compose.yaml up -d, on each host. Not as a Swarm service: docs/install.md says why.
+# Holdfast as a container, on each host. Never as a Swarm service: it must work when the Swarm does not.
+#   docker compose run --rm holdfast init      on the first host; on the others: join ADDRESS
+#   docker compose up -d
 services:
   holdfast:
     image: holdfast:1.0.0
@@ -16,10 +18,13 @@ services:
     # A hand-over takes a second or two. The agent needs at most 30 s to stop.
     stop_grace_period: 40s
     volumes:
-      - /etc/holdfast:/etc/holdfast:ro
+      # init and join write here.
+      - /etc/holdfast:/etc/holdfast
       - /run/holdfast:/run/holdfast
       - /var/lib/holdfast:/var/lib/holdfast
       - /var/run/docker.sock:/var/run/docker.sock
+      # So that a heal keeps the node's --listen-addr and --data-path-addr. With another data-root, change both paths.
+      - /var/lib/docker/swarm:/var/lib/docker/swarm:ro
     logging:
       driver: json-file
       options: { max-size: 10m, max-file: "3" }

@@ -2,213 +2,248 @@ package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.lab.Router.Mode;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** The container image, built by a real engine that can pull nothing, on a base that holds a C library and nothing else. */
+/** Both container images on real engines, run by Compose with the shipped file and the commands of the how-to. */
 @EndToEnd
 @Tag("soak")
 @ResourceLock("engines")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 class ContainerTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final Duration SOON = Duration.ofSeconds(30);
-    private static final String IMAGE = "holdfast:test";
-    private static final String BUILD_BASE = "lab/build";
-    private static final String BASE = "lab/libc";
-    private static final String[] STATUS = {
-        "exec", "holdfast", "/usr/lib/holdfast/runtime/bin/java", "@/usr/lib/holdfast/lib/container.options", "status"
-    };
-    private static final List<String> LEAST = List.of(
-            "--cap-drop=ALL",
-            "--cap-add=NET_ADMIN",
-            "--cap-add=NET_RAW",
-            "--cap-add=SYS_NICE",
-            "--security-opt=no-new-privileges:true");
+    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration LONG = Duration.ofMinutes(5);
+    private static final String AGENT = "agent.Main run";
+    private static final String START = "To start Holdfast: docker compose up -d";
 
-    /** As many will run it. Old engines refuse that where the machine itself is a container with fewer capabilities than there are. */
-    private static List<String> privileged(Dockerd engine) {
-        boolean possible = engine.dockerSucceeds(
-                "run", "--rm", "--privileged", "--network=host", Dockerd.IMAGE, "/bin/busybox", "true");
-        System.out.println(possible ? "privileged" : "not privileged: this engine refuses it here");
-        return possible ? List.of("--privileged") : LEAST;
-    }
+    @TempDir
+    private static Path folder;
 
-    /** A base without a shell: the libraries that Java is linked against, and what finds them. */
-    private static void importBase(Dockerd engine) throws IOException {
-        Path base = Files.createDirectories(engine.host().folder().resolve("base"));
-        Command.run(
-                        "sh",
-                        "-c",
-                        """
-                set -e
-                cd "$1"
-                find "$2" -type f \\( -name '*.so' -o -path '*/bin/java' \\) -exec ldd {} + 2> /dev/null \\
-                  | sed -n 's/.*=> \\(\\/[^ ]*\\) (.*/\\1/p; s/^[[:space:]]*\\(\\/[^ ]*\\) (.*/\\1/p' | sort -u \\
-                  | grep -v "^$2" | while read -r library; do
-                    mkdir -p ".${library%/*}"
-                    cp -L "$library" ".$library"
-                  done
-                mkdir -p etc tmp var/lib run
-                tar -c . | docker -H "$3" import - "$4"
-                """,
-                        "sh",
-                        base.toString(),
-                        AgentProcess.executable().getParent().getParent().toString(),
-                        engine.url(),
-                        BASE)
-                .orThrow();
-    }
+    private static String image;
+    private static String archive;
 
-    /** Stands for an image with a JDK: the context brings a Holdfast that is built already, so that a shell is enough. */
-    private static void importBuildBase(Dockerd engine) throws IOException {
-        Path base = Files.createDirectories(engine.host().folder().resolve("build-base"));
-        Command.run("sh", "-c", """
-                set -e
-                cd "$1"
-                mkdir bin
-                cp "$(PATH=$PATH:/usr/sbin command -v busybox)" bin/
-                for tool in sh cat cp ln mkdir '['; do ln -s busybox "bin/$tool"; done
-                tar -c . | docker -H "$2" import - "$3"
-                """, "sh", base.toString(), engine.url(), BUILD_BASE)
-                .orThrow();
-    }
-
-    /** What git knows and what ./dev build made: a context as a user has it. */
-    private static String build(Dockerd engine) {
-        return Command.run(
-                        Duration.ofMinutes(5),
+    /** It gets the program's version, so Compose finds it only if the shipped file names that. */
+    @BeforeAll
+    static void buildTheImageOfARelease() {
+        Path program = AgentProcess.executable();
+        String version =
+                Command.run(program.toString(), "version").orThrow().out().split("\\s", -1)[1];
+        image = "holdfast:" + version;
+        archive = Command.run(
+                        LONG,
                         List.of(
                                 "env",
-                                "DOCKER_BUILDKIT=0",
-                                "docker",
-                                "-H",
-                                engine.url(),
-                                "build",
-                                "--build-arg",
-                                "BUILD_IMAGE=" + BUILD_BASE,
-                                "--build-arg",
-                                "BASE_IMAGE=" + BASE,
-                                "--tag",
-                                IMAGE,
-                                ROOT.toString()))
+                                "SOURCE_DATE_EPOCH=1767225600",
+                                ROOT + "/deploy/oci/build",
+                                program.getParent().getParent().toString(),
+                                version,
+                                folder.toString()))
                 .orThrow()
-                .out();
+                .out()
+                .strip();
     }
 
-    private static void copy(Dockerd from, Dockerd to) {
+    private static String on(Dockerd engine, String script) {
+        return engine.host()
+                .exec(LONG, "env", "DOCKER_HOST=" + engine.url(), "sh", "-ec", script)
+                .strip();
+    }
+
+    /** Lab hosts share one file system, so the host's paths of the volumes change. Nothing else does. */
+    private static void install(Dockerd engine) throws IOException {
+        on(engine, "docker load --input " + archive);
+        engine.host()
+                .write(
+                        "compose.yaml",
+                        Files.readString(ROOT.resolve("deploy/compose.yaml"))
+                                .replaceAll("- (/[a-z/]+/holdfast):", "- ./host$1:")
+                                .replace(
+                                        "- /var/run/docker.sock",
+                                        "- " + URI.create(engine.url()).getPath())
+                                .replace("/var/lib/docker", engine.data().toString()));
+    }
+
+    /** No registry can be asked, so the base is the Debian of a release's image. */
+    private static void buildTheDockerfile(Dockerd engine) {
+        on(engine, """
+                tar -C %1$s/target/debian/container-$(docker version --format '{{.Server.Arch}}') -c . | docker import - lab/debian
+                DOCKER_BUILDKIT=0 docker build --build-arg BUILD_IMAGE=lab/debian --build-arg BASE_IMAGE=lab/debian --tag %2$s %1$s
+                """.formatted(ROOT, image));
+    }
+
+    private static String settings(Dockerd engine) {
+        return engine.docker(
+                "image",
+                "inspect",
+                "--format={{with .Config}}{{json .Healthcheck}} {{.Entrypoint}} {{.Cmd}} {{.StopSignal}}{{end}}",
+                image);
+    }
+
+    private static String state(Dockerd engine, String field) {
+        return engine.docker("inspect", "--format={{.State." + field + "}}", "holdfast");
+    }
+
+    private static void awaitHealth(Dockerd engine, String health) {
+        Await.untilEqual(
+                "the health on " + engine.host(),
+                LONG,
+                () -> engine.get("/containers/holdfast/json")
+                        .at("/State/Health/Status")
+                        .asText(),
+                health);
+    }
+
+    private static boolean runs(Dockerd engine, String service) {
+        return engine.get("/containers/json").toString().contains("/" + service + ".");
+    }
+
+    private static String log(Dockerd engine) {
+        return on(engine, "docker logs holdfast 2>&1");
+    }
+
+    private static List<ProcessHandle> processes(Dockerd engine, String commandLine) {
+        return ProcessHandle.of(engine.process().pid())
+                .orElseThrow()
+                .descendants()
+                .filter(process -> process.info().commandLine().orElse("").contains(commandLine))
+                .toList();
+    }
+
+    private static void signalAgent(Dockerd engine, String signal) {
         Command.run(
-                        Duration.ofMinutes(3),
-                        List.of(
-                                "sh",
-                                "-c",
-                                "docker -H %s save %s | docker -H %s load".formatted(from.url(), IMAGE, to.url())))
+                        "kill",
+                        "-s",
+                        signal,
+                        Long.toString(processes(engine, AGENT).getFirst().pid()))
                 .orThrow();
     }
 
-    private static void run(Dockerd engine, List<String> rights, String config) {
-        Host host = engine.host();
-        host.write("holdfast.conf", config);
-        List<String> command = new ArrayList<>(List.of(
-                "run",
-                "--detach",
-                "--name=holdfast",
-                "--network=host",
-                "--pid=host",
-                "--restart=unless-stopped",
-                "--stop-timeout=40"));
-        command.addAll(rights);
-        command.addAll(List.of("--volume=" + host.folder() + ":/etc/holdfast:ro", IMAGE));
-        engine.docker(command.toArray(String[]::new));
+    private static void formCluster(Lab lab, List<Dockerd> engines) {
+        Dockerd first = engines.getFirst();
+        assertThat(on(first, "docker-compose run --rm -T holdfast init --vip " + Router.VIP))
+                .contains(START);
+        on(first, "docker-compose up -d");
+        lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+        for (Dockerd other : engines.subList(1, engines.size())) {
+            assertThat(on(
+                            other,
+                            "docker -H %s exec holdfast holdfast token | docker-compose run --rm -T holdfast join --token-file - %s"
+                                    .formatted(first.url(), Router.VIP)))
+                    .contains("Joined as " + other.host().name(), START);
+            on(other, "docker-compose up -d");
+        }
+        engines.forEach(engine -> awaitHealth(engine, "healthy"));
     }
 
-    /** Kills the agent itself; docker kill would count as wanted, and nothing starts again what was ended so. */
-    private static void crash(Host host) {
-        Command.run("sh", "-c", """
-                for pid in $(ip netns pids "$1"); do
-                  if grep -qs 'container[.]options' "/proc/$pid/cmdline"; then kill -s KILL "$pid"; fi
-                done
-                """, "sh", host.namespace()).orThrow();
-    }
-
-    private static boolean answers(Dockerd engine) {
-        return engine.dockerSucceeds(STATUS);
-    }
-
-    private static String status(Dockerd engine) {
-        return engine.docker(STATUS);
+    private static List<Dockerd> engines(Lab lab, String... names) throws IOException {
+        lab.gateway();
+        List<Dockerd> engines = Stream.of(names)
+                .map(name -> Dockerd.launch(lab.host(name), lab))
+                .toList();
+        for (Dockerd engine : engines) {
+            engine.awaitReady();
+            install(engine);
+        }
+        return engines;
     }
 
     @Test
-    void threeContainersHoldOneAddressAndFailOver(Lab lab) throws IOException {
-        List<Dockerd> engines = Stream.of("a", "b", "c")
-                .map(lab::host)
-                .map(host -> Dockerd.launch(host, lab))
-                .toList();
-        engines.forEach(Dockerd::awaitReady);
-        Dockerd a = engines.get(0);
-        Dockerd b = engines.get(1);
-        Dockerd c = engines.get(2);
-        importBase(a);
-        importBuildBase(a);
-        build(a);
-        copy(a, b);
-        copy(a, c);
+    void itReloadsSurvivesACrashShowsAHangAndHandsOver(Lab lab) throws IOException {
+        List<Dockerd> engines = engines(lab, "a", "b");
+        Dockerd a = engines.getFirst();
+        Dockerd b = engines.getLast();
+        buildTheDockerfile(a);
+        assertThat(settings(a)).isEqualTo(settings(b));
+        formCluster(lab, engines);
+        // No complaint: neither about rights nor about a start cache that does not fit.
+        engines.forEach(
+                engine -> assertThat(log(engine)).doesNotContain(" ERROR ", "not permitted", "denied", "slower"));
 
-        run(a, privileged(a), Router.of(Mode.V3_FAST, 200).holdfast(a.host()));
-        run(b, privileged(b), Router.of(Mode.V3_FAST, 150).holdfast(b.host()));
-        // The last one with no more than it needs.
-        run(c, LEAST, Router.of(Mode.V3_FAST, 100).holdfast(c.host()));
-        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
-        for (Dockerd engine : engines) {
-            Await.until("the agent on " + engine.host() + " to tell its status", SOON, () -> answers(engine));
-            // No complaint: neither about a capability nor about an AOT cache that does not fit.
-            assertThat(engine.docker("logs", "holdfast").lines().filter(line -> line.contains(" WARN ")))
-                    .as("warnings on " + engine.host())
-                    .isEmpty();
-        }
-        assertThat(status(a)).contains("MASTER");
+        String file = "host/etc/holdfast/holdfast.conf";
+        String config = a.host().read(file);
+        a.host().write(file, config + "\nholdfast.nonsense = 1");
+        assertThat(a.dockerSucceeds("exec", "holdfast", "holdfast", "reload")).isFalse();
+        // The script's process stands for those that finish the work of a crashed agent.
+        a.host().write(file, config + """
 
-        // A reload needs no signal, which the engine would take for a stop by hand.
-        String[] reload = STATUS.clone();
-        reload[reload.length - 1] = "reload";
-        a.host().write("holdfast.conf", "holdfast { nonsense = 1 }");
-        assertThat(a.dockerSucceeds(reload)).isFalse();
-        a.host().write("holdfast.conf", Router.of(Mode.V3_FAST, 213).holdfast(a.host()));
-        a.docker(reload);
-        assertThat(a.host().exec("curl", "--silent", "--noproxy", "*", "127.0.0.1:9651/metrics"))
-                .contains("holdfast_vrrp_priority{vrrp_instance=\"VI_1\"} 213");
-
-        // A crash: the engine starts it again, by its restart policy.
-        String started = a.docker("inspect", "--format={{.State.StartedAt}}", "holdfast");
-        crash(a.host());
-        Await.until(
-                "the engine to start it again",
+                holdfast.vrrp.scripts.child { command = ["/bin/sleep", "987"], interval = 1000s, timeout = 999s }
+                holdfast.vrrp.instances.VI_2 {
+                  interface = eth0, virtual-router-id = 99, addresses = ["10.77.0.101/24"], track.scripts = [child]
+                }
+                """);
+        a.docker("exec", "holdfast", "holdfast", "reload");
+        ProcessHandle child = Await.value(
+                "the script",
                 SOON,
-                () -> !a.docker("inspect", "--format={{.State.StartedAt}}", "holdfast")
-                        .equals(started));
-        // What crashed has left the address for its lifetime: that it is there does not say that somebody is up.
-        Await.until(
-                "the new one to be MASTER", SOON, () -> answers(a) && status(a).contains("MASTER"));
+                () -> processes(a, "sleep 987").stream().findAny().orElse(null));
+        a.host().write(file, config);
+
+        String started = state(a, "StartedAt");
+        signalAgent(a, "KILL");
+        Await.until("a new agent to be MASTER", SOON, () -> log(a).matches("(?s).*status 137.*Entering MASTER.*"));
+        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        assertThat(processes(a, "sleep 987")).contains(child);
+        assertThat(state(a, "StartedAt")).isEqualTo(started);
+
+        signalAgent(a, "STOP");
+        lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
+        awaitHealth(a, "unhealthy");
+        signalAgent(a, "KILL");
         lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
 
-        // A planned stop hands over.
-        a.docker("stop", "holdfast");
+        on(a, "docker-compose stop");
         lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
-        assertThat(a.docker("inspect", "--format={{.State.ExitCode}}", "holdfast"))
-                .isEqualTo("0");
+        assertThat(state(a, "ExitCode")).isEqualTo("0");
+        assertThat(log(a)).contains("handed over");
+    }
 
-        // With its engine the container goes, and the address moves on.
-        b.kill();
-        lab.awaitSoleHolder(c.host(), Router.VIP, SOON);
-        System.out.println("image: " + a.docker("image", "inspect", "--format={{.Size}}", IMAGE) + " bytes");
+    @Test
+    void theLastOfThreeManagersHealsTheSwarmEvenIfItsAgentCrashes(Lab lab) throws IOException {
+        List<Dockerd> engines = engines(lab, "a", "b", "c");
+        Dockerd survivor = engines.getLast();
+        Swarm.ofManagers(engines);
+        survivor.docker("node", "update", "--availability=pause", "c");
+        Swarm.createService(survivor, "web", 1);
+        Swarm.createWebService(survivor, "db", List.of("--mount", "src=db,dst=/data"));
+        for (String service : List.of("web", "db")) {
+            Await.until(service + " to run", SOON, () -> engines.stream().anyMatch(engine -> runs(engine, service)));
+        }
+        survivor.docker("node", "update", "--availability=active", "c");
+        formCluster(lab, engines);
+
+        for (Dockerd lost : engines.subList(0, 2)) {
+            lost.host().link().cut();
+            lost.kill();
+        }
+
+        Await.until("the address on the survivor", SOON, () -> survivor.host().holds(Router.VIP));
+        survivor.awaitForceCall(LONG);
+        List<ProcessHandle> crashed = processes(survivor, AGENT);
+        signalAgent(survivor, "KILL");
+        Await.until("a new agent", SOON, () -> !crashed.containsAll(processes(survivor, AGENT)));
+        // So that only the crashed agent's watchdog can pin.
+        signalAgent(survivor, "STOP");
+        Await.until(
+                "the pin", LONG, () -> survivor.get("/services/db").toString().contains("node.hostname"));
+        signalAgent(survivor, "CONT");
+
+        Await.until("a leader", LONG, () -> Swarm.leads(survivor));
+        Await.until("the service on the survivor", LONG, () -> runs(survivor, "web"));
+        assertThat(survivor.forceCalls()).isEqualTo(1);
+        assertThat(log(survivor)).contains("the watchdog has pinned").doesNotContain("cannot read");
+        assertThat(survivor.docker("volume", "ls", "--quiet")).isEmpty();
     }
 }

@@ -75,7 +75,7 @@ record DoctorCommand(Output output) implements Subcommand {
                 Code.AGENT_NOT_RUNNING,
                 file.toString(),
                 "the agent is not running, so this host can't hold an address",
-                "sudo systemctl start holdfast");
+                ControlClient.START_COMMAND);
         return new Doctor.Result(
                 result.checks() + 1,
                 Stream.concat(Stream.of(stopped), result.findings().stream()).toList(),

@@ -4,6 +4,7 @@ import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.agent.config.HoconLoader;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.init.ConfigDraft;
 import dev.holdfast.agent.init.HostSurvey;
 import dev.holdfast.agent.init.InitConfigFile;
@@ -281,7 +282,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 configFile.holdsPassword(),
                 List.of(),
                 file,
-                "Wrote " + file + ". To start Holdfast: sudo systemctl start holdfast\n" + next);
+                "Wrote " + file + ". To start Holdfast: " + ControlClient.START_COMMAND + "\n" + next);
     }
 
     /** Keeps a secret that is there: other hosts may have it. */

@@ -5,6 +5,7 @@ import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.config.SharedSettings;
+import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.init.ConfigDraft;
 import dev.holdfast.agent.init.HostSurvey;
@@ -106,7 +107,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (ReloadCommand.isRunning(parsed, file)) {
             return new ReloadCommand(output).run(parsed);
         }
-        output.out().println("To start Holdfast: sudo systemctl start holdfast");
+        output.out().println("To start Holdfast: " + ControlClient.START_COMMAND);
         return ExitCode.DONE;
     }
 

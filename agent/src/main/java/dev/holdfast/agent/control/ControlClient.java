@@ -18,9 +18,13 @@ import java.util.stream.Stream;
 
 /** Sends commands to the agent that uses a given run-dir. */
 public final class ControlClient {
+    /** How a person starts the agent here. The container images set the variable. */
+    public static final String START_COMMAND =
+            System.getenv("HOLDFAST_CONTAINER") == null ? "sudo systemctl start holdfast" : "docker compose up -d";
+
     private static final int MAX_ANSWER = 16 << 20;
     private static final Path CONFIGURATION = Path.of("/etc/holdfast/holdfast.conf");
-    private static final String START_HINT = "Start it: sudo systemctl start holdfast";
+    private static final String START_HINT = "Start it: " + START_COMMAND;
 
     private final Path runDir;
     private final Duration timeout;
