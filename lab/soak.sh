@@ -140,6 +140,7 @@ soak_schedules() {
 soak_faults() {
   local end=$((SECONDS + $1 * 60)) rounds=0 ran log status
   release_tools
+  tools debootstrap:debootstrap ansible-playbook:ansible-core
   unpack_shop
   deploy/common/unpack-debian "$native" "$root/target/debian/ntfy" ntfy
   say "dev: building Holdfast"
@@ -288,7 +289,7 @@ check_release() {
   for arch in amd64 arm64; do
     grep -qx "Architecture: $arch" apt/Packages && grep -q pkg:deb/debian/libc6 "holdfast-$version-$arch.oci.cdx.json" || die "nothing for $arch"
   done
-  for file in rpm/*.{x86_64,aarch64}.rpm ./*-{amd64,arm64}.{tar.gz,oci.tar,cdx.json}; do [ -s "$file" ] || die "$file is missing"; done
+  for file in compose.yaml rpm/*.{x86_64,aarch64}.rpm ./*-{amd64,arm64}.{tar.gz,oci.tar,cdx.json}; do [ -s "$file" ] || die "$file is missing"; done
   largest=$(stat -c %s apt/*.deb rpm/*.rpm | sort -n | tail -n 1)
   echo "the largest package has $((largest / 1000000)) MB"
 }
@@ -296,13 +297,13 @@ check_release() {
 soak_release() {
   local log=$soak_logs/release.log status=0
   release_tools
-  tools debootstrap:debootstrap
+  tools debootstrap:debootstrap ansible-playbook:ansible-core
   say "dev: making a whole release with a test key"
   (check_release) >"$log" 2>&1 || status=$?
   soak_note $status "a whole release: $(tail -n 1 "$log")" "$log" "./dev soak release"
   [ $status -eq 0 ] || return 0
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-  maven test -pl lab -am -Dtest=ReleaseTest,DebianPackageTest,SwitchFromKeepalivedTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
+  maven test -pl lab -am -Dtest=ReleaseTest,ContainerTest,DebianPackageTest,SwitchFromKeepalivedTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
     -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
   soak_note $status "release: $(count_tests)" "$log" "./dev soak release"
 }

@@ -135,32 +135,41 @@ final class Debian implements AutoCloseable {
     }
 
     private Command.Output in(Map<String, String> environment, String... command) {
-        Path self = Path.of("/proc", Long.toString(process.pid()), "task", Long.toString(process.pid()), "children");
+        if (firstProcess().isEmpty()) {
+            return new Command.Output(List.of(command), -1, "", "not booted yet");
+        }
+        List<String> full = new ArrayList<>(enter());
+        environment.forEach((name, value) -> full.add(name + "=" + value));
+        full.addAll(List.of(command));
+        return Command.run(COMMAND_LIMIT, full);
+    }
+
+    /** The words before a command that make it run in there. */
+    List<String> enter() {
+        return List.of(
+                "nsenter",
+                "--target",
+                firstProcess(),
+                "--mount",
+                "--pid",
+                "--net",
+                "--uts",
+                "--ipc",
+                "--cgroup",
+                "--root",
+                "--wd",
+                "--",
+                "env",
+                "-i",
+                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
+                "DEBIAN_FRONTEND=noninteractive");
+    }
+
+    private String firstProcess() {
+        String pid = Long.toString(process.pid());
         try {
-            String first = Files.readString(self).strip();
-            if (first.isEmpty()) {
-                return new Command.Output(List.of(command), -1, "", "not booted yet");
-            }
-            List<String> full = new ArrayList<>(List.of(
-                    "nsenter",
-                    "--target",
-                    first,
-                    "--mount",
-                    "--pid",
-                    "--net",
-                    "--uts",
-                    "--ipc",
-                    "--cgroup",
-                    "--root",
-                    "--wd",
-                    "--",
-                    "env",
-                    "-i",
-                    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
-                    "DEBIAN_FRONTEND=noninteractive"));
-            environment.forEach((name, value) -> full.add(name + "=" + value));
-            full.addAll(List.of(command));
-            return Command.run(COMMAND_LIMIT, full);
+            return Files.readString(Path.of("/proc", pid, "task", pid, "children"))
+                    .strip();
         } catch (IOException e) {
             throw new LabException("the Debian of " + host + " is gone", e);
         }

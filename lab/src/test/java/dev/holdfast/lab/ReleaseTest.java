@@ -10,10 +10,14 @@ import java.net.URL;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -245,22 +249,92 @@ class ReleaseTest {
     }
 
     @Test
-    void theContainerImageHoldsAnAddress(Lab lab) {
-        Host host = lab.host("a");
-        Dockerd engine = Dockerd.start(host, lab);
-        shell("docker --host " + engine.url() + " load --input \"$(\"$deploy/oci/build\" \"$image\" " + NEW
-                + " oci)\"");
-        Path config = host.write("holdfast.conf", Router.of(Mode.V3_FAST, 200).holdfast(host));
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void ansibleInstallsJoinsAndUpgradesHostByHost(Lab lab) {
+        serve(lab);
+        List<Debian> hosts = Stream.of("a", "b")
+                .map(name -> Debian.boot(lab.host(name), lab, DebianRoot.of("trixie", "python3")))
+                .toList();
+        Debian first = hosts.getFirst();
+        String upgrade = "--extra-vars=holdfast_upgrade=true";
 
-        engine.docker(
-                "run",
-                "--detach",
-                "--network=host",
-                "--cap-add=NET_ADMIN",
-                "--volume",
-                config + ":" + CONFIG,
-                "holdfast:" + NEW);
+        Command.Output installed = play(hosts, "-vvvv").orThrow();
 
-        lab.awaitSoleHolder(host, Router.VIP, SOON);
+        lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+        String token = on(first, "holdfast token").strip();
+        assertThat(installed.out() + installed.err()).doesNotContain(token);
+        for (Debian host : hosts) {
+            assertThat(on(host, "holdfast token")).contains(token);
+            assertThat(on(host, "journalctl --all --output=export"))
+                    .contains("ansible")
+                    .doesNotContain(token);
+        }
+
+        // A second run changes nothing, even if it may upgrade.
+        List<String> processes = processes(hosts);
+        assertThat(play(hosts, upgrade).orThrow().out()).containsPattern("(?s)(changed=0 .*){2}");
+        assertThat(processes(hosts)).isEqualTo(processes);
+
+        // A host where the new version can't start ends the run.
+        offer(NEW);
+        on(first, "echo 'holdfast.nonsense = 1' >>" + CONFIG);
+        Command.Output stopped = play(hosts, upgrade);
+        assertThat(stopped.ok()).isFalse();
+        assertThat(stopped.out()).contains("nonsense");
+        assertThat(processes(hosts)).isEqualTo(processes);
+        on(first, "sed -i /nonsense/d " + CONFIG);
+
+        Probe probe = new Probe(
+                lab.host("client"), Router.VIP, hosts.stream().map(Debian::host).toList());
+        lab.closeWithLab(probe);
+        Await.until("an answer", SOON, () -> probe.answering().isPresent());
+        Instant began = Instant.now();
+        assertThat(play(hosts, upgrade).orThrow().out()).containsPattern("(?s)(changed=1 .*){2}");
+        hosts.forEach(host -> assertThat(on(host, "dpkg-query --show holdfast")).contains(NEW));
+        assertThat(probe.longestGapSince(began).length()).isLessThan(Duration.ofSeconds(2));
+
+        // The first host is installed anew. It must never found a second cluster.
+        on(first, "apt-get purge -y holdfast && rm -rf /etc/holdfast /var/lib/holdfast");
+        Command.Output alone = play(hosts, "--limit=a", "--extra-vars={\"holdfast_hosts\": [\"a\", \"unreachable\"]}");
+        assertThat(alone.ok()).isFalse();
+        assertThat(alone.out()).contains("may belong to a cluster");
+        play(hosts, "--limit=a").orThrow();
+        assertThat(on(first, "holdfast token")).contains(token);
+    }
+
+    private static List<String> processes(List<Debian> hosts) {
+        return hosts.stream().map(host -> host.property("holdfast", "MainPID")).toList();
+    }
+
+    /** Runs the shipped playbook. In place of ssh, a script enters the host and runs its last argument. */
+    private static Command.Output play(List<Debian> hosts, String... options) {
+        Host first = hosts.getFirst().host();
+        StringBuilder inventory =
+                new StringBuilder("""
+                unreachable ansible_ssh_executable=%s
+                [all:vars]
+                ansible_user=root
+                ansible_python_interpreter=/usr/bin/python3
+                holdfast_url=%s
+                holdfast_vip=%s/24
+                [holdfast]
+                """.formatted(first.writeScript("no-ssh", "#!/bin/sh\nexit 255\n"), URL, Router.VIP));
+        for (Debian host : hosts) {
+            Path ssh = host.host().writeScript("ssh", """
+                    #!/bin/bash
+                    exec %s sh -c "${@: -1}"
+                    """.formatted(String.join(" ", host.enter())));
+            inventory.append(host.host().name() + " ansible_ssh_executable=" + ssh + "\n");
+        }
+        List<String> command = new ArrayList<>(List.of(
+                "env",
+                "LC_ALL=C.UTF-8",
+                "HOME=" + folder,
+                "ansible-playbook",
+                "--connection=ssh",
+                "--inventory=" + first.write("inventory.ini", inventory.toString()),
+                Path.of("../deploy/ansible/holdfast.yml").toAbsolutePath().toString()));
+        command.addAll(List.of(options));
+        return Command.run(Duration.ofMinutes(10), command);
     }
 }
