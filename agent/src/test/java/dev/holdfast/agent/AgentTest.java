@@ -190,7 +190,8 @@ class AgentTest {
         Path fifo = folder.resolve("fifo");
         Files.writeString(
                 file,
-                read(file) + "holdfast.vrrp { notify.fifo = \"" + fifo + "\", notify-priority-changes = true }\n");
+                read(file) + "holdfast.vrrp { notify.fifo = \"" + fifo
+                        + "\", instances.VI_1.notify-priority-changes = true }\n");
         agent.reload();
         await().until(() -> engine.get().tracked.containsKey("VI_1"));
         Files.createFile(folder.resolve("ill"));
