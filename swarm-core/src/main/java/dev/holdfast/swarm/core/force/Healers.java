@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +25,8 @@ public final class Healers {
 
     static final Comparator<AgentReport> NEWEST =
             Comparator.comparing(AgentReport::lineage).thenComparing(AgentReport::agent);
+
+    private static final Duration FIRST_NEWS_WITHIN = Duration.ofMinutes(1);
 
     private Healers() {}
 
@@ -42,8 +45,13 @@ public final class Healers {
 
     /** {@return whether this host, which has no leader, should leave the addresses with their MASTER} */
     public static boolean isInDoubt(World world) {
+        // On a busy host the engine answers before the channel is open.
+        boolean awaitsNews = !world.hosts().off()
+                && world.hosts().all().isEmpty()
+                && world.timers().started().isWithin(FIRST_NEWS_WITHIN, world.now());
         return !world.role().isMaster()
-                && (world.timers().waiting().cutOffSince() != null
+                && (awaitsNews
+                        || world.timers().waiting().cutOffSince() != null
                         || world.agents(Hosts.PRESENT).stream()
                                 .anyMatch(report -> report.master() && report.seesLeader()));
     }

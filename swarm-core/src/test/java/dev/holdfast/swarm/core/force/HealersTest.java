@@ -9,6 +9,7 @@ import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.WORKER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -18,9 +19,15 @@ import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -305,5 +312,18 @@ class HealersTest {
         Site s = Site.of(2);
         s.a.scene.tick(Duration.ofMinutes(2)).engine(NO_LEADER);
         assertThat(Obstacles.first(s.a.world())).isEqualTo(Reason.STATE_NOT_SAVED);
+    }
+
+    @Test
+    void anAgentThatHasJustStartedIsInDoubtUntilItCanHaveHeardTheOthers() {
+        World world = new Scene().engine(NO_LEADER).world();
+        Hosts unheard = new Hosts(false, 0, List.of(), Set.of(), Map.of());
+        Moment later = world.now().plus(Duration.ofSeconds(61));
+        assertThat(Healers.isInDoubt(world.after(new Observation.Tick(world.now(), unheard))))
+                .isTrue();
+        assertThat(Healers.isInDoubt(world.after(new Observation.Tick(world.now(), Hosts.NONE))))
+                .isFalse();
+        assertThat(Healers.isInDoubt(world.after(new Observation.Tick(later, unheard))))
+                .isFalse();
     }
 }
