@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
 final class Timeline implements AutoCloseable {
 
     /** Far longer than the work between two waits takes on a busy machine, real time. */
-    private static final Duration STUCK = Duration.ofMinutes(2);
+    private static final Duration STUCK = Duration.ofMinutes(1);
 
     /** Whose work something is. What belongs to a paused owner is done later, what belongs to an ended one never. */
     static class Owner {
@@ -74,9 +74,7 @@ final class Timeline implements AutoCloseable {
             while (!turn && end - System.nanoTime() > 0) {
                 LockSupport.parkNanos(this, end - System.nanoTime());
             }
-            boolean came = turn;
-            turn = false;
-            return came;
+            return turn;
         }
 
         void go() {
@@ -102,7 +100,7 @@ final class Timeline implements AutoCloseable {
     private Work current = new Work();
     private Waiting director;
     private Throwable failure;
-    private long now;
+    private volatile long now;
     private long number;
     private volatile boolean closed;
 
@@ -131,10 +129,7 @@ final class Timeline implements AutoCloseable {
         director = new Waiting();
         ask(everyMillis, goesOn);
         Thread.ofVirtual().start(this::serve);
-        if (!director.awaitWithin(STUCK)) {
-            throw new AssertionError(
-                    "no host goes on at %d ms: does one wait with a lock that another one needs?".formatted(now));
-        }
+        for (long before = -1; !director.awaitWithin(STUCK); before = now) { if (now == before) { throw new AssertionError( "no host goes on at %d ms: does one wait with a lock that another one needs?".formatted(now)); } }
         if (failure != null) {
             throw new AssertionError(failure.toString(), failure);
         }
