@@ -24,6 +24,9 @@ public final class SwarmHealer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(5);
 
+    /** Most answers come within this time, and then one round sees them all. */
+    private static final Duration MIN_PAUSE = Duration.ofMillis(20);
+
     /** Platform threads: a disk that hangs would hold up all virtual ones. */
     private final ExecutorService threads = Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name("swarm-healer").factory());
@@ -50,7 +53,9 @@ public final class SwarmHealer implements AutoCloseable {
     private void run() {
         try {
             while (!threads.isShutdown()) {
-                if (wake.tryAcquire(step().toNanos(), TimeUnit.NANOSECONDS)) {
+                Duration pause = step();
+                Thread.sleep(MIN_PAUSE);
+                if (wake.tryAcquire(pause.minus(MIN_PAUSE).toNanos(), TimeUnit.NANOSECONDS)) {
                     wake.drainPermits();
                 }
             }

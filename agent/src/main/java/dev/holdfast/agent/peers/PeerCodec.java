@@ -21,7 +21,6 @@ import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
 import com.fasterxml.jackson.databind.deser.std.StringDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.type.LogicalType;
 import dev.holdfast.agent.text.Printable;
 import dev.holdfast.peer.PeerRefusal;
@@ -38,6 +37,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.zip.DeflaterInputStream;
 import java.util.zip.InflaterInputStream;
@@ -92,6 +92,22 @@ public final class PeerCodec {
                     .addSerializer(PeerReply.Document.class, new Compress())
                     .addDeserializer(PeerReply.Document.class, new Expand()))
             .build();
+
+    private static final Pattern BETWEEN_WORDS = Pattern.compile("(?<=[a-z])(?=[A-Z])");
+
+    /** Java keeps nothing of a record's components, and finding them costs more than all the rest of a message. */
+    private static final ClassValue<List<Part>> PARTS = new ClassValue<>() {
+        @Override
+        protected List<Part> computeValue(Class<?> type) {
+            return Arrays.stream(type.getRecordComponents())
+                    .map(each -> new Part(each, each.getAnnotatedType().isAnnotationPresent(Nullable.class)))
+                    .toList();
+        }
+    };
+
+    private record Part(RecordComponent component, boolean optional) {}
+
+    private record Envelope(String type, Object body) {}
 
     /** Sanitizes strings from peers, because they appear in logs and on terminals. */
     private static final class PlainText extends StringDeserializer {
@@ -172,9 +188,9 @@ public final class PeerCodec {
 
     /** {@return the name of a message's kind, for metrics, e.g. {@code reach}} */
     public static String label(PeerRequest request) {
-        return request.getClass()
-                .getSimpleName()
-                .replaceAll("(?<=[a-z])(?=[A-Z])", "-")
+        return BETWEEN_WORDS
+                .matcher(request.getClass().getSimpleName())
+                .replaceAll("-")
                 .toLowerCase(Locale.ROOT);
     }
 
@@ -186,10 +202,11 @@ public final class PeerCodec {
     }
 
     private static String write(Object message) {
-        ObjectNode root = JSON.createObjectNode();
-        root.put(TYPE, message.getClass().getSimpleName());
-        root.set(BODY, JSON.valueToTree(message));
-        return root.toString();
+        try {
+            return JSON.writeValueAsString(new Envelope(message.getClass().getSimpleName(), message));
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException(e);
+        }
     }
 
     private static <T> T read(String text, Map<String, Class<? extends T>> kinds) throws UnreadableException {
@@ -230,10 +247,10 @@ public final class PeerCodec {
         if (!(value instanceof Record)) {
             return;
         }
-        for (RecordComponent component : value.getClass().getRecordComponents()) {
-            Object part = componentValue(value, component);
-            String name = where + "." + component.getName();
-            if (!component.getAnnotatedType().isAnnotationPresent(Nullable.class)) {
+        for (Part each : PARTS.get(value.getClass())) {
+            Object part = componentValue(value, each.component());
+            String name = where + "." + each.component().getName();
+            if (!each.optional()) {
                 requirePresent(part, name);
             }
             requireComplete(part, name);

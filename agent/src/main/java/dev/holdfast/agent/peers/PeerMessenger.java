@@ -265,6 +265,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
         open.connect(next.all());
         connectedNames(states).stream()
+                .filter(name -> !reports.cameWithin(name, JUST_EXCHANGED) || !membership.isKnownTo(name))
                 .filter(reportsInFlight::add)
                 .forEach(name -> Thread.startVirtualThread(() -> sendReport(name)));
     }

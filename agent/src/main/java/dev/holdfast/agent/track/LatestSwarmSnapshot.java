@@ -38,8 +38,11 @@ public final class LatestSwarmSnapshot {
      * @param everInSwarm whether this host was ever seen in a Swarm
      */
     public synchronized void polled(SwarmSnapshot snapshot, boolean everInSwarm) {
-        latest = new Poll(snapshot, !everInSwarm, othersLeadOrCanHeal, isInDoubt);
-        notifyAll();
+        Poll poll = new Poll(snapshot, !everInSwarm, othersLeadOrCanHeal, isInDoubt);
+        if (!poll.equals(latest)) {
+            latest = poll;
+            notifyAll();
+        }
     }
 
     /** The latest snapshot; empty before the first poll. */

@@ -25,6 +25,9 @@ final class Senses {
     /** Events come in bursts. */
     private static final Duration PAUSE_FOR_EVENTS = Duration.ofMillis(50);
 
+    /** The pauses of a quiet day are multiples of this. */
+    private static final Duration BEAT = Duration.ofSeconds(3);
+
     private final Ports ports;
     private final Sensors sensors;
     private final CurrentWorld world;
@@ -74,7 +77,7 @@ final class Senses {
                 || !answer.seen().isFresh(every, known.now())) {
             return known.now();
         }
-        Moment regular = answer.seen().plus(every);
+        Moment regular = onTheBeat(answer.seen().plus(every), every, known);
         // However many events come, a question is open for a third of the time at most.
         return known.answers().hasChangedSince(question, answer.asked())
                 ? Moment.earlier(
@@ -85,6 +88,13 @@ final class Senses {
                                         .multipliedBy(2)
                                         .plus(PAUSE_FOR_EVENTS)))
                 : regular;
+    }
+
+    /** Never later. Questions that are asked together share their rounds. */
+    private static Moment onTheBeat(Moment due, Duration every, World known) {
+        return every.toNanos() % BEAT.toNanos() == 0
+                ? due.minus(Duration.ofNanos(due.since(known.timers().started()).toNanos() % BEAT.toNanos()))
+                : due;
     }
 
     private void askInBackground(Question<?> question, World known) {

@@ -129,7 +129,12 @@ final class Timeline implements AutoCloseable {
         director = new Waiting();
         ask(everyMillis, goesOn);
         Thread.ofVirtual().start(this::serve);
-        for (long before = -1; !director.awaitWithin(STUCK); before = now) { if (now == before) { throw new AssertionError( "no host goes on at %d ms: does one wait with a lock that another one needs?".formatted(now)); } }
+        for (long before = -1; !director.awaitWithin(STUCK); before = now) {
+            if (now == before) {
+                throw new AssertionError(
+                        "no host goes on at %d ms: does one wait with a lock that another one needs?".formatted(now));
+            }
+        }
         if (failure != null) {
             throw new AssertionError(failure.toString(), failure);
         }

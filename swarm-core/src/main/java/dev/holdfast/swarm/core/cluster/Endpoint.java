@@ -39,7 +39,7 @@ public record Endpoint(String host, int port) {
         if (!parts.matches()) {
             return null;
         }
-        String host = parts.group("host").replaceAll("[\\[\\]]", "");
+        String host = parts.group("host").replace("[", "").replace("]", "");
         int port = parts.group("port") == null ? defaultPort : Integer.parseInt(parts.group("port"));
         return host.isBlank() || host.equals("0.0.0.0") || host.equals("::") || port < 1 || port > 65_535
                 ? null

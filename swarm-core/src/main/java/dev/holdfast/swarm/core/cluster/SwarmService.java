@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.cluster;
 
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -96,7 +97,7 @@ public record SwarmService(
 
     /** {@return whether the value of a label means yes} */
     public static boolean isOn(String label) {
-        return label.matches("(?i)true|yes|on|1");
+        return List.of("true", "yes", "on", "1").contains(label.toLowerCase(Locale.ROOT));
     }
 
     /** {@return whether it should always have running tasks} */
@@ -116,7 +117,8 @@ public record SwarmService(
 
     /** {@return whether its loss is worth a force that stops other services} */
     public boolean isEssential() {
-        return !labels.getOrDefault(ESSENTIAL, "").matches("(?i)false|no|off|0");
+        return !List.of("false", "no", "off", "0")
+                .contains(labels.getOrDefault(ESSENTIAL, "").toLowerCase(Locale.ROOT));
     }
 
     /** {@return the constraint that keeps a service on a host} A name outlasts a rejoin; a node id does not. */

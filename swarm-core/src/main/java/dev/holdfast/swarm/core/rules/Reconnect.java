@@ -30,7 +30,7 @@ final class Reconnect implements Rule {
     private static final Duration EVERY = Duration.ofSeconds(2);
 
     /** While the leader reaches every manager. */
-    private static final Duration QUIET = Duration.ofSeconds(10);
+    private static final Duration QUIET = Duration.ofSeconds(9);
 
     /** Time for the new connection to prove itself. */
     private static final Duration PAUSE = Duration.ofSeconds(30);
