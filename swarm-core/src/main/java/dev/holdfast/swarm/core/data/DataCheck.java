@@ -31,9 +31,7 @@ public final class DataCheck {
 
     /** {@return what {@link #of} must know} */
     public static List<Need> needs(Plan.Act wish, World world) {
-        if (wish.action() == Action.JOIN) {
-            return List.of(new Need(new Question.Containers(), EVERY));
-        }
+        
         return movesTasks(wish.action()) && world.hasLeader()
                 ? List.of(new Need(new Question.Services(), EVERY), new Need(new Question.Containers(), EVERY))
                 : List.of();
@@ -47,9 +45,7 @@ public final class DataCheck {
 
     /** {@return null if a wish is safe; a {@link Plan.Act} if it is safe after those pins; otherwise why it is not} */
     public static @Nullable Plan of(Plan.Act wish, World world) {
-        if (wish.action() == Action.JOIN) {
-            return beforeJoin(world);
-        }
+        
         // No node leaves without a join token, and the manager that gives it asks beforeLeave.
         if (!movesTasks(wish.action()) || wish.action() == Action.LEAVE || wish.reason() == Reason.ORDERED) {
             return null;
@@ -97,20 +93,6 @@ public final class DataCheck {
                 one -> keepsTasks && one.service().nodes().contains(nodeId),
                 one -> !one.spec().oneShot() && isOn(one, nodeId, map),
                 map);
-    }
-
-    /** A container that has outlived the leave is no task any more. Swarm would start the next one beside it. */
-    private static @Nullable Plan beforeJoin(World world) {
-        Set<String> withData = world.memory().tasks().services().stream()
-                .map(TaskMap.Service::spec)
-                .filter(SwarmService::localData)
-                .map(SwarmService::id)
-                .collect(Collectors.toSet());
-        List<String> left = world.containers().stream()
-                .filter(task -> !task.frozen() && withData.contains(task.serviceId()))
-                .map(TaskContainer::container)
-                .toList();
-        return left.isEmpty() ? null : new Plan.Refuse(Reason.OLD_TASKS_RUN, "docker stop " + Excerpt.join(" ", left));
     }
 
     private static boolean isOn(Exposure one, String nodeId, TaskMap map) {

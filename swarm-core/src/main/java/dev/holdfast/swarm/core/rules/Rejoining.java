@@ -101,7 +101,7 @@ record Rejoining(World world, History.Entry left, Call.Leave leave, History step
         }
         // Its successor would start beside it, on the same volume.
         Optional<TaskContainer> old = world.containers().stream()
-                .filter(task -> task.nodeId().equals(leave.former().id()))
+                .filter(task -> task.nodeId().equals(leave.former().id()) || writes(task))
                 .findFirst();
         if (old.isPresent()) {
             return new Plan.Refuse(
@@ -115,7 +115,10 @@ record Rejoining(World world, History.Entry left, Call.Leave leave, History step
         };
     }
 
-    private List<String> agents() {
+    /** It may be left from an even earlier node on this host. */
+private boolean writes(TaskContainer task) { return !task.frozen() && world.memory().tasks().services().stream().anyMatch(one -> one.spec().localData() && one.spec().id().equals(task.serviceId())); }
+
+private List<String> agents() {
         Leaders leaders = Leaders.of(world, leave.former());
         boolean late = !left.ended().isWithin(NEWEST_COPY_ONLY, world.now());
         // An old copy with one manager will be discarded, unless a second one joins it.

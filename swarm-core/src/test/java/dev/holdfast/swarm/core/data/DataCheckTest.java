@@ -1,5 +1,10 @@
 package dev.holdfast.swarm.core.data;
 
+import dev.holdfast.swarm.core.cluster.NodeSetup;
+import java.util.Optional;
+import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.rules.Rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
@@ -173,11 +178,12 @@ class DataCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, refuse docker stop t0", "false, join"})
-    void noNodeJoinsBesideAnOldWriter(boolean data, String plan) {
-        shop.data = data;
-        shop.runsOn("m1").look().scene.engine(SwarmState.INACTIVE);
-        assertThat(Shop.text(admit(new Plan.Act(new Call.Join(null, null, null, List.of()), Reason.REJOINING, ""))))
-                .startsWith(plan);
-    }
+    @CsvSource({"true, OLD_TASK_RUNS", "false, REJOINING"})
+    void noNodeJoinsBesideAWriterOfAnEarlierNode(boolean data, Reason reason) {
+shop.data = data;
+shop.runsOn("m1").look().scene.engine(SwarmState.INACTIVE);
+OwnNode later = new OwnNode("m9", Scene.CLUSTER, "10.0.0.1", 2377, true, 0, "active");
+shop.scene.hears(Scene.report(2, SwarmState.HAS_LEADER, null)).fact(new Question.NewAddress("10.0.0.1"), Optional.empty()).did(new Plan.Act(new Call.Leave(later, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""), Result.SUCCESS);
+assertThat(Rules.REJOIN.decide(shop.scene.pass(1).world()).reason()).isEqualTo(reason);
+}
 }
