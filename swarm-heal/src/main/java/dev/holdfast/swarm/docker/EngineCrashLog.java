@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import java.util.regex.Matcher;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +24,7 @@ final class EngineCrashLog {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int MAX_BYTES = 1 << 20;
     private static final int MAX_LINE_LENGTH = 300;
-    private static final String RAFT_LOG_HINT = " (while it read raft's log)";
+    private static final Pattern CALL_IN_RAFT_LOG = Pattern.compile("\\w{0,20}/wal\\.\\S{1,80}\\(");
 
     /**
      * Matches a crash or, in group 1, a start or normal stop. Skips the logger's own panic, which has no cause in it.
@@ -94,8 +95,9 @@ final class EngineCrashLog {
                 .map(last -> {
                     String line = last.group().strip();
                     // Some damage shows only in the stack trace.
-                    return line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH))
-                            + (log.indexOf("/wal.", last.end()) >= 0 ? RAFT_LOG_HINT : "");
+                    Matcher call = CALL_IN_RAFT_LOG.matcher(log);
+return line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH))
+                            + (call.find(last.end()) ? ", in " + call.group() + ")" : "");
                 })
                 .orElse("");
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -50,7 +51,7 @@ class EngineCrashLogTest {
             goroutine 1 [running]:
             github.com/docker/swarmkit/vendor/github.com/coreos/etcd/wal.(*decoder).decodeRecord(0xc0)
             """))
-                .isEqualTo("panic: runtime error: makeslice: len out of range (while it read raft's log)");
+                .isEqualTo("panic: runtime error: makeslice: len out of range, in etcd/wal.(*decoder).decodeRecord()").extracting(EngineFault::of).isEqualTo(EngineFault.COPY_DAMAGED);
     }
 
     @Test

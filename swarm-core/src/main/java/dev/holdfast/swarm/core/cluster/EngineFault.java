@@ -9,9 +9,9 @@ public enum EngineFault {
     NONE("(?!)"),
     CERTIFICATE_EXPIRED("not valid after"),
     CLOCK_WRONG("not valid before"),
-    /** Raft's files are damaged, or older than the leader expects. */
+    /** Raft's files are damaged, or older than the leader expects. Or the engine has panicked in raft's package {@code wal}. */
     COPY_DAMAGED("crc mismatch|irreparable wal error|wal error cannot be repaired|is out of range \\[lastindex"
-            + "|raft log corrupted|while it read raft's log"),
+            + "|raft log corrupted|/wal\\.\\S+\\("),
     /** The leader can't connect to the address that this node advertises. */
     ADDRESS_NOT_REACHED("using its advertised address"),
     /** The node can't listen on its address. */
