@@ -1,5 +1,6 @@
 package dev.holdfast.agent;
 
+import dev.holdfast.swarm.core.config.HealMode;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -70,7 +71,8 @@ class ArchitectureTest {
                         .dependOnClassesThat()
                         .areAssignableTo(JsonNode.class)
                         .because("data has types"),
-                only("picocli..", "dev.holdfast.agent.cli.."),
+                noClasses().that().haveNameNotMatching(".*\\.(Gate|HealMode|HealText|HealCommandHandler)").should().accessField(HealMode.class, "OBSERVE").because("the gate decides; the others only show or set the policy"),
+only("picocli..", "dev.holdfast.agent.cli.."),
                 only("com.typesafe.config..", "dev.holdfast.agent.config.."),
                 only("io.micrometer..", "dev.holdfast.agent.metrics.."),
                 only("io.prometheus..", "dev.holdfast.agent.metrics.."),

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -32,14 +33,13 @@ public record HoldfastConfig(
 
     /**
      * Whether a script that forces a new Swarm cluster may run: only if Holdfast does not heal, or the file allows it.
-     * {@code heal observe} alone is not enough, because an operator who pauses healing wants no force at all.
      *
      * @param active the policy at this moment
      */
     public boolean scriptsMayForce(HealMode active) {
         return vrrp.scriptsMayForce()
                 || !swarm.enabled()
-                || (swarm.heal().mode() == HealMode.OBSERVE && active == HealMode.OBSERVE);
+                || Gate.leavesForceToScripts(swarm.heal().mode(), active);
     }
 
     /**
