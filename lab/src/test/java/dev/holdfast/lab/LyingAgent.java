@@ -120,7 +120,7 @@ final class LyingAgent {
                 null,
                 null,
                 null,
-                ForceNews.NONE);
+                ForceNews.NONE, 0);
     }
 
     private List<PeerRequest> requests() {

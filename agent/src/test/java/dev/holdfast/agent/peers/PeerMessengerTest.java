@@ -98,7 +98,7 @@ class PeerMessengerTest {
                 null,
                 null,
                 null,
-                ForceNews.NONE);
+                ForceNews.NONE, 0);
     }
 
     private record Loopback(int port) implements PeerMessenger.ThisHost {

@@ -125,7 +125,7 @@ public final class Scene {
                 null,
                 null,
                 null,
-                ForceNews.NONE);
+                ForceNews.NONE, 0);
     }
 
     /** The engine has a leader, which lists these nodes. */

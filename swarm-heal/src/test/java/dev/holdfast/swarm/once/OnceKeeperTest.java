@@ -548,7 +548,7 @@ class OnceKeeperTest {
                             null,
                             null,
                             null,
-                            ForceNews.NONE),
+                            ForceNews.NONE, 0),
                     at);
             return left.contains(name) ? host.leaves(at) : host;
         }

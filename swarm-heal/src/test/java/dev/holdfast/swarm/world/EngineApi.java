@@ -255,7 +255,8 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
 
     @Override
     public long lastIndex() {
-        return engine.copy == null ? 0 : engine.copy.index();
+        // In Docker, a version is the index of the entry before the one that wrote it.
+return engine.copy == null ? 0 : engine.copy.index() + 1;
     }
 
     // ---- services

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 /** Who heals: a MASTER, or the one host that it asks because it can't or has the older copy. */
 public final class Healers {
 
-    static final Comparator<AgentReport> NEWEST =
-            Comparator.comparing(AgentReport::lineage).thenComparing(AgentReport::agent);
+    /** An agent misses the changes after its last poll, so equal versions may be different copies. The one that lacks some may refuse for ever. */
+static final Comparator<AgentReport> NEWEST = Comparator.comparing(AgentReport::lineage).thenComparingLong(AgentReport::logEnd).thenComparing(AgentReport::agent);
 
     private static final Duration FIRST_NEWS_WITHIN = Duration.ofMinutes(1);
 

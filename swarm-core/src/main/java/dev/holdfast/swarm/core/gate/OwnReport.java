@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.gate;
 
+import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -39,7 +40,7 @@ public final class OwnReport {
                 null,
                 null,
                 null,
-                ForceNews.NONE);
+                ForceNews.NONE, 0);
     }
 
     public static AgentReport of(String agent, World world) {
@@ -72,6 +73,6 @@ public final class OwnReport {
                         .orElse(null),
                 Obstacles.first(world),
                 world.memory().foreignForce(),
-                world.memory().absence().news(world));
+                world.memory().absence().news(world), world.engine().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0);
     }
 }

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param unnamedVolumes the ids of some services whose container there has a volume without a name; null if not known
  * @param obstacle why it could not heal now; null if it could
  * @param foreignForce the last one that it knows of
+ * @param logEnd the last raft index on its disk; 0 if not known, and unless its leader is lost
  */
 public record AgentReport(
         String agent,
@@ -42,7 +43,7 @@ public record AgentReport(
         @Nullable Set<String> unnamedVolumes,
         @Nullable Reason obstacle,
         @Nullable ForeignForce foreignForce,
-        ForceNews forces) {
+        ForceNews forces, long logEnd) {
 
     /** A host with more services does not list them. */
     public static final int MAX_SERVICES = 200;

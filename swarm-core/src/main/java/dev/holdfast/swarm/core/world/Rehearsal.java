@@ -152,6 +152,6 @@ public record Rehearsal(World real, Loss loss, World world) {
                 now.unnamedVolumes(),
                 now.obstacle(),
                 null,
-                ForceNews.NONE);
+                ForceNews.NONE, 0);
     }
 }

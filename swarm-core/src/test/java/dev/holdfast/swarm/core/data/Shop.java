@@ -174,7 +174,7 @@ final class Shop {
                 unnamed,
                 null,
                 null,
-                ForceNews.NONE));
+                ForceNews.NONE, 0));
         return this;
     }
 

@@ -146,7 +146,7 @@ class ReviveNetworkTest {
                         null,
                         null,
                         null,
-                        ForceNews.NONE));
+                        ForceNews.NONE, 0));
             default -> {}
         }
         assertThat(host.plan(Rules.START_NODE)).isEqualTo(plan);
