@@ -158,6 +158,8 @@ class PeerMessengerTest {
                 .untilAsserted(() -> assertThat(link.hosts().all().stream()
                                 .map(heard -> heard.report().agent()))
                         .containsExactly(names));
+// A report may come over their connection before this one has its own.
+await().atMost(SOON).until(() -> link.status().connected() >= names.length);
     }
 
     @Test
