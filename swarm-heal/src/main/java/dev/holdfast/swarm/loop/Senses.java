@@ -51,7 +51,7 @@ final class Senses {
         done.keySet().retainAll(round.needs().keySet());
         for (var need : round.needs().entrySet()) {
             Question<?> question = need.getKey().question();
-            if (open.contains(question.key())) {
+            if (open.contains(need.getKey())) {
                 continue;
             }
             Moment due = due(question, need.getValue(), round.world());

@@ -54,7 +54,7 @@ public sealed interface AdvertiseAddress {
     /** {@return the parsed IP address, or null if the text is not one} */
     static @Nullable InetAddress literal(String text) {
         try {
-            return InetAddress.ofLiteral(text);
+            return text.isEmpty() ? null : InetAddress.ofLiteral(text);
         } catch (IllegalArgumentException e) {
             return null;
         }

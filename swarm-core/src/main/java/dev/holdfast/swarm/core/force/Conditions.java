@@ -65,9 +65,7 @@ public final class Conditions {
 
     /** {@return the plan for this moment} Pure: the same world gives the same plan. */
     public static Plan decide(World world) {
-        return objections(world, _ -> true)
-                .findFirst()
-                .orElseGet(() -> force(world, Reason.QUORUM_LOST, evidence(world)));
+        for (Condition condition : ALL) { Plan objection = condition.objection(world); if (objection != null) { return objection; } } return force(world, Reason.QUORUM_LOST, evidence(world));
     }
 
     /**

@@ -58,8 +58,7 @@ static final Comparator<AgentReport> NEWEST = Comparator.comparing(AgentReport::
 
     /** {@return since when it is up to this host: as MASTER, or because it is asked} */
     public static Optional<Moment> since(World world) {
-        return Optional.ofNullable(world.role().masterSince())
-                .or(() -> world.role().requests().stream()
+        if (world.role().isMaster() || world.role().requests().isEmpty()) { return Optional.ofNullable(world.role().masterSince()); } return world.role().requests().stream()
                         .filter(request -> request.value().request() instanceof PeerRequest.Heal
                                 && mayAsk(request.value().agent(), world))
                         .map(Timed::since)
@@ -67,7 +66,7 @@ static final Comparator<AgentReport> NEWEST = Comparator.comparing(AgentReport::
                         // Otherwise that MASTER heals, and only one may.
                         .filter(_ -> world.agents(SwarmSnapshot.MAX_AGE).stream()
                                 .noneMatch(other ->
-                                        isHealer(other) && other.lineage().compareTo(world.version()) >= 0)));
+                                        isHealer(other) && other.lineage().compareTo(world.version()) >= 0));
     }
 
     /** {@return whether that agent's request to heal counts} One that does not act makes no other host act either. */

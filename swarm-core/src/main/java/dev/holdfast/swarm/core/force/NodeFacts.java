@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.force;
 
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -52,8 +53,7 @@ record NodeFacts(
     static boolean areHarmless(World world) {
         Engine.Reading poll = Objects.requireNonNull(world.engine().poll()).value();
         LocalFacts local = LocalFacts.of(world);
-        return !SwarmState.isOutOfOrder(poll.snapshot().state())
-                && !poll.liveRestore()
+        if (SwarmState.isOutOfOrder(poll.snapshot().state())) { return poll.snapshot().engineFault() == EngineFault.NONE; } return !poll.liveRestore()
                 && local.moved() == null
                 && local.freeBytes() >= RAFT_FILE_BYTES
                 && world.memory().copy().missingIn(local.lastIndex()) == 0

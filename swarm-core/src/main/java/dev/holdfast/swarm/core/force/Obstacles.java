@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.core.force;
 
+import java.util.ArrayList;
+import java.util.Optional;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -26,13 +28,10 @@ public final class Obstacles {
 
     /** {@return those of a manager that runs, besides a {@link Diagnosis}} They can be known while there is a leader. */
     public static List<Plan> ofManager(World world) {
-        Stream<Plan> folder = Stream.ofNullable(ofFolder(world));
-        return Stream.concat(
-                        folder,
-                        OF_THIS_HOST.stream().flatMap(condition -> Stream.ofNullable(condition.objection(world))))
-                .filter(Plan.Refuse.class::isInstance)
-                .toList();
-    }
+        List<Plan> found = new ArrayList<>();
+Optional.ofNullable(ofFolder(world)).ifPresent(found::add);
+for (Condition condition : OF_THIS_HOST) { if (condition.objection(world) instanceof Plan.Refuse refusal) { found.add(refusal); } }
+return found; }
 
     /** {@return why another host must heal in its place; null if none must} */
     public static @Nullable Reason first(World world) {

@@ -21,8 +21,6 @@ public record StateVersion(long epoch, long index) implements Comparable<StateVe
 
     @Override
     public int compareTo(StateVersion other) {
-        return Comparator.comparingLong(StateVersion::epoch)
-                .thenComparingLong(StateVersion::index)
-                .compare(this, other);
+        return epoch == other.epoch ? Long.compare(index, other.index) : Long.compare(epoch, other.epoch);
     }
 }

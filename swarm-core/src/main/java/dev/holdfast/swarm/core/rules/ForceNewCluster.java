@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import java.util.ArrayList;
 import dev.holdfast.swarm.core.force.Conditions;
 import dev.holdfast.swarm.core.force.Evidence;
 import dev.holdfast.swarm.core.force.Healers;
@@ -31,9 +32,4 @@ final class ForceNewCluster implements Rule {
     @Override
     public List<Need> needs(World world) {
         Optional<AgentReport> asked = world.timers().order() == Order.HEAL ? Optional.empty() : Healers.toAsk(world);
-        return Stream.concat(
-                        Evidence.needs(world).stream(),
-                        asked.map(other -> new Need(Healers.request(other), Evidence.URGENT)).stream())
-                .toList();
-    }
-}
+        List<Need> needs = new ArrayList<>(Evidence.needs(world)); asked.ifPresent(other -> needs.add(new Need(Healers.request(other), Evidence.URGENT))); return needs; } }

@@ -70,8 +70,7 @@ final class Reconnect implements Rule {
 
     private static List<Manager> stalled(World world) {
         Set<Endpoint> stalled = world.answer(new Question.Stalled()).orElse(Set.of());
-        return world.managers().stream()
-                .filter(manager -> manager.endpoint() != null && stalled.contains(manager.endpoint()))
+        return stalled.isEmpty() ? List.of() : world.managers().stream().filter(manager -> manager.endpoint() != null && stalled.contains(manager.endpoint()))
                 .toList();
     }
 

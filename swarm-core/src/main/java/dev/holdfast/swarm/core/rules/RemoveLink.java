@@ -32,8 +32,7 @@ final class RemoveLink implements Rule {
 
     @Override
     public Plan decide(World world) {
-        return links(world)
-                .filter(link -> world.answers()
+        List<Call.RemoveLink> links = links(world); return links.isEmpty() ? Plan.allWell() : links.stream().filter(link -> world.answers()
                         .to(new Question.LinkDown(link.index()))
                         .filter(down -> down.value() && down.heldFor(STALE_AFTER))
                         .isPresent())
@@ -52,10 +51,9 @@ final class RemoveLink implements Rule {
         return List.copyOf(needs);
     }
 
-    private static Stream<Call.RemoveLink> links(World world) {
-        return new TreeMap<>(world.answer(new Question.LinksDown()).orElse(Map.of()))
+    private static List<Call.RemoveLink> links(World world) { Map<Integer, String> down = world.answer(new Question.LinksDown()).orElse(Map.of()); return down.isEmpty() ? List.of() : new TreeMap<>(down)
                 .entrySet().stream()
                         .filter(link -> NAME.matcher(link.getValue()).matches())
-                        .map(link -> new Call.RemoveLink(link.getValue(), link.getKey()));
+                        .map(link -> new Call.RemoveLink(link.getValue(), link.getKey())).toList();
     }
 }

@@ -77,7 +77,7 @@ public final class CheckSchedule {
     }
 
     private static boolean isRequested(Question<?> question, World world) {
-        return world.role().requests().stream()
+        return !world.role().requests().isEmpty() && world.role().requests().stream()
                 .anyMatch(request -> request.value().request() instanceof PeerRequest.CheckServices
                         && isOlder(question, request.seen(), world));
     }

@@ -109,7 +109,7 @@ public record History(List<Entry> entries) {
 
     /** {@return what came after an entry} The order is the journal's, so a wrong clock does not change it. */
     public History after(Entry entry) {
-        return new History(entries.subList(entries.indexOf(entry) + 1, entries.size()));
+        return new History(entries.subList(entries.lastIndexOf(entry) + 1, entries.size()));
     }
 
     /** {@return the call that the executor is busy with} */

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import java.util.ArrayList;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -107,10 +108,7 @@ public record Hosts(
 
     /** {@return the reports that are younger than {@code age}} */
     public List<AgentReport> heardWithin(Duration age, Moment now) {
-        return all.stream()
-                .filter(host -> host.heard().isWithin(age, now))
-                .map(Host::report)
-                .toList();
+        List<AgentReport> reports = new ArrayList<>(all.size()); for (Host host : all) { if (host.heard().isWithin(age, now)) { reports.add(host.report()); } } return reports;
     }
 
     public Optional<Host> named(String agent) {

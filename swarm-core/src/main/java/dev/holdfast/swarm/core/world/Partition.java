@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import java.util.ArrayList;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Reach;
@@ -59,8 +60,7 @@ public record Partition(
                 saved.proven().isEmpty() ? null : now);
     }
 
-    Saved saved() {
-        return new Saved(clusterId, proven, Set.copyOf(rivals.keySet()));
+    Saved saved(Saved before) { return before.clusterId.equals(clusterId) && before.proven.equals(proven) && before.rivals.equals(rivals.keySet()) ? before : new Saved(clusterId, proven, Set.copyOf(rivals.keySet()));
     }
 
     /** {@return whether a manager may have forced out of this host's sight} */
@@ -73,15 +73,11 @@ public record Partition(
         if (clusterId.isEmpty() || !watches(world)) {
             return List.of();
         }
-        Duration every = witnessLost == null && rivals.isEmpty() ? IDLE : ALERT;
-        return Stream.<Question<?>>concat(
-                        witnesses(world).stream(),
-                        others(world).stream()
-                                .filter(other -> witnessLost != null || rivals.containsKey(other))
-                                .map(Question.Port::new))
-                .map(question -> new Need(question, every))
-                .toList();
-    }
+        boolean calm = witnessLost == null && rivals.isEmpty(); Duration every = calm ? IDLE : ALERT;
+List<Need> needs = new ArrayList<>();
+witnesses(world).forEach(witness -> needs.add(new Need(witness, every)));
+for (Endpoint other : calm ? List.<Endpoint>of() : others(world)) { if (witnessLost != null || rivals.containsKey(other)) { needs.add(new Need(new Question.Port(other), every)); } }
+return List.copyOf(needs); }
 
     Partition after(Observation seen, World world) {
         return switch (seen instanceof Observation.Answered<?> answer ? answer.question() : null) {

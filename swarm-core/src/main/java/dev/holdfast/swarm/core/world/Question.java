@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import org.jspecify.annotations.Nullable;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
@@ -58,10 +59,12 @@ public sealed interface Question<T> {
     }
 
     /** A question in a hash table. Without the class they would collide: every record without components has the hash code 0. */
-    record Key(Class<?> kind, Question<?> question) {}
+    record Key(int hash, Question<?> question) { @Override public int hashCode() { return hash; }
+
+ @Override public boolean equals(@Nullable Object other) { return other instanceof Key key && question.equals(key.question); } }
 
     default Key key() {
-        return new Key(getClass(), this);
+        return new Key(31 * getClass().getName().hashCode() + hashCode(), this);
     }
 
     /** The engine's part in the Swarm. */

@@ -77,7 +77,7 @@ public record Timers(
     }
 
     private List<Timed<Plan.Act>> wished(Observation.Planned planned, Moment now) {
-        return planned.wishes().stream()
+        return planned.wishes().isEmpty() ? List.of() : planned.wishes().stream()
                 .map(act -> new Timed<>(act, now, now, wantedSince(act, now)))
                 .toList();
     }
@@ -92,7 +92,7 @@ public record Timers(
     }
 
     private Map<Reason, Moment> refused(Observation.Planned planned, Moment now) {
-        return planned.refusals().stream()
+        return planned.refusals().equals(refusals.keySet()) ? refusals : planned.refusals().stream()
                 .collect(Collectors.toMap(reason -> reason, reason -> refusals.getOrDefault(reason, now)));
     }
 }

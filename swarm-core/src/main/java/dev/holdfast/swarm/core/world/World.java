@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.core.world;
 
+import java.util.ArrayList;
+import java.util.stream.Stream;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -91,7 +93,7 @@ public record World(
 
     /** {@return whether each has an answer, of any age} */
     public boolean knows(List<Need> needs) {
-        return needs.stream().allMatch(need -> answer(need.question()).isPresent());
+        return needs.isEmpty() || needs.stream().allMatch(need -> answer(need.question()).isPresent());
     }
 
     public boolean hasLeader() {
@@ -174,9 +176,11 @@ public record World(
     public boolean isSameCluster(AgentReport report) {
         String own = clusterId().isEmpty() ? memory.copy().clusterId() : clusterId();
         return (!own.isEmpty() && own.equals(report.clusterId()))
-                || membership().others().stream()
-                        .anyMatch(manager -> manager.id().equals(report.nodeId()));
-    }
+                || isOtherManager(report.nodeId()); }
+
+/** Whether {@link #membership} has it, without building that for each report. */
+private boolean isOtherManager(String id) { SwarmSnapshot seen = engine.snapshot();
+return seen != null && !seen.nodeId().isEmpty() && !seen.nodeId().equals(id) && Stream.concat(memory.known().managersFor(seen.nodeId()).stream(), seen.managers().stream()).anyMatch(manager -> manager.id().equals(id)); }
 
     /** {@return the reports that are younger than {@code age}, also of agents outside of this cluster} */
     public List<AgentReport> heard(Duration age) {
@@ -185,7 +189,7 @@ public record World(
 
     /** {@return the reports of this cluster's agents that are younger than {@code age}} */
     public List<AgentReport> agents(Duration age) {
-        return heard(age).stream().filter(this::isSameCluster).toList();
+        List<AgentReport> reports = new ArrayList<>(heard(age)); reports.removeIf(report -> !isSameCluster(report)); return reports;
     }
 
     /** {@return this world as it would go on if that were lost now, and the quorum with it} */
