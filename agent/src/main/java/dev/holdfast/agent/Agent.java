@@ -466,7 +466,10 @@ public final class Agent {
         HoldfastConfig now = config;
         HealMode configured = now.swarm().heal().mode();
         // Ask the healer only where its answer matters: that waits while it starts.
-        return now.scriptsMayForce(configured) && now.scriptsMayForce(swarm.healer().map(loop -> loop.world().settings().heal().mode()).orElse(configured));
+        return now.scriptsMayForce(configured)
+                && now.scriptsMayForce(swarm.healer()
+                        .map(loop -> loop.world().settings().heal().mode())
+                        .orElse(configured));
     }
 
     private boolean isInDoubt() {

@@ -1,6 +1,5 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.swarm.core.config.HealMode;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,6 +8,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
+import dev.holdfast.swarm.core.config.HealMode;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -71,8 +71,13 @@ class ArchitectureTest {
                         .dependOnClassesThat()
                         .areAssignableTo(JsonNode.class)
                         .because("data has types"),
-                noClasses().that().haveNameNotMatching(".*\\.(Gate|HealMode|HealText|HealCommandHandler)").should().accessField(HealMode.class, "OBSERVE").because("the gate decides; the others only show or set the policy"),
-only("picocli..", "dev.holdfast.agent.cli.."),
+                noClasses()
+                        .that()
+                        .haveNameNotMatching(".*\\.(Gate|HealMode|HealText|HealCommandHandler)")
+                        .should()
+                        .accessField(HealMode.class, "OBSERVE")
+                        .because("the gate decides; the others only show or set the policy"),
+                only("picocli..", "dev.holdfast.agent.cli.."),
                 only("com.typesafe.config..", "dev.holdfast.agent.config.."),
                 only("io.micrometer..", "dev.holdfast.agent.metrics.."),
                 only("io.prometheus..", "dev.holdfast.agent.metrics.."),

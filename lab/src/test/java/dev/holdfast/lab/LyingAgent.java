@@ -120,7 +120,8 @@ final class LyingAgent {
                 null,
                 null,
                 null,
-                ForceNews.NONE, 0);
+                ForceNews.NONE,
+                0);
     }
 
     private List<PeerRequest> requests() {

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.gate.Gate;
 import java.net.InetSocketAddress;
 import java.util.List;
 

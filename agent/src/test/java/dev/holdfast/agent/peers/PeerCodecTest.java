@@ -59,7 +59,8 @@ class PeerCodecTest {
             null,
             null,
             null,
-            ForceNews.NONE, 0);
+            ForceNews.NONE,
+            0);
 
     static Stream<PeerRequest> requests() {
         return Stream.of(
@@ -81,7 +82,8 @@ class PeerCodecTest {
                         null,
                         null,
                         null,
-                        ForceNews.NONE, 0)),
+                        ForceNews.NONE,
+                        0)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
                 new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
                 new PeerRequest.Release("book", 6, 8),
@@ -319,7 +321,8 @@ class PeerCodecTest {
                 ids,
                 Reason.AUTOLOCK,
                 new ForeignForce(name, 1),
-                new ForceNews(1, new ForceNews.Overruled(name, true, 1000, dropped)), 0));
+                new ForceNews(1, new ForceNews.Overruled(name, true, 1000, dropped)),
+                0));
         assertThat(PeerCodec.encode(report)).hasSizeLessThan(PeerLimits.DEFAULT.frameBytes());
         assertThat(PeerCodec.request(PeerCodec.encode(report))).isEqualTo(report);
     }

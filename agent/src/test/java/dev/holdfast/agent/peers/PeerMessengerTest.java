@@ -98,7 +98,8 @@ class PeerMessengerTest {
                 null,
                 null,
                 null,
-                ForceNews.NONE, 0);
+                ForceNews.NONE,
+                0);
     }
 
     private record Loopback(int port) implements PeerMessenger.ThisHost {
@@ -158,8 +159,8 @@ class PeerMessengerTest {
                 .untilAsserted(() -> assertThat(link.hosts().all().stream()
                                 .map(heard -> heard.report().agent()))
                         .containsExactly(names));
-// A report may come over their connection before this one has its own.
-await().atMost(SOON).until(() -> link.status().connected() >= names.length);
+        // A report may come over their connection before this one has its own.
+        await().atMost(SOON).until(() -> link.status().connected() >= names.length);
     }
 
     @Test

@@ -125,7 +125,8 @@ public final class Scene {
                 null,
                 null,
                 null,
-                ForceNews.NONE, 0);
+                ForceNews.NONE,
+                0);
     }
 
     /** The engine has a leader, which lists these nodes. */

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.docker;
 
-import java.util.regex.Matcher;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -8,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -96,7 +96,7 @@ final class EngineCrashLog {
                     String line = last.group().strip();
                     // Some damage shows only in the stack trace.
                     Matcher call = CALL_IN_RAFT_LOG.matcher(log);
-return line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH))
+                    return line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH))
                             + (call.find(last.end()) ? ", in " + call.group() + ")" : "");
                 })
                 .orElse("");

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.docker;
 
-import dev.holdfast.swarm.core.cluster.EngineFault;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.cluster.EngineFault;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
@@ -51,7 +51,8 @@ class EngineCrashLogTest {
             goroutine 1 [running]:
             github.com/docker/swarmkit/vendor/github.com/coreos/etcd/wal.(*decoder).decodeRecord(0xc0)
             """))
-                .isEqualTo("panic: runtime error: makeslice: len out of range, in etcd/wal.(*decoder).decodeRecord()").extracting(EngineFault::of).isEqualTo(EngineFault.COPY_DAMAGED);
+                .isEqualTo("panic: runtime error: makeslice: len out of range, in etcd/wal.(*decoder).decodeRecord()")
+                .matches(line -> EngineFault.of(line) == EngineFault.COPY_DAMAGED, "a damaged copy");
     }
 
     @Test

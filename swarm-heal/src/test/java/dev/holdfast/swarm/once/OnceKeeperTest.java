@@ -548,7 +548,8 @@ class OnceKeeperTest {
                             null,
                             null,
                             null,
-                            ForceNews.NONE, 0),
+                            ForceNews.NONE,
+                            0),
                     at);
             return left.contains(name) ? host.leaves(at) : host;
         }

@@ -256,7 +256,7 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     @Override
     public long lastIndex() {
         // In Docker, a version is the index of the entry before the one that wrote it.
-return engine.copy == null ? 0 : engine.copy.index() + 1;
+        return engine.copy == null ? 0 : engine.copy.index() + 1;
     }
 
     // ---- services

@@ -63,7 +63,12 @@ public record SwarmSnapshot(
 
     /** {@return a node as the leader knows it; empty without a leader, and if the leader has no such node} */
     public Optional<SwarmNode> node(String id) {
-        for (SwarmNode node : nodes) { if (node.id().equals(id)) { return Optional.of(node); } } return Optional.empty();
+        for (SwarmNode node : nodes) {
+            if (node.id().equals(id)) {
+                return Optional.of(node);
+            }
+        }
+        return Optional.empty();
     }
 
     /** {@return the ids of the ready nodes} */
@@ -78,7 +83,12 @@ public record SwarmSnapshot(
 
     /** {@return the leader, if there is one and this node may know it} */
     public Optional<Manager> leader() {
-        for (Manager manager : managers) { if (manager.leader()) { return Optional.of(manager); } } return Optional.empty();
+        for (Manager manager : managers) {
+            if (manager.leader()) {
+                return Optional.of(manager);
+            }
+        }
+        return Optional.empty();
     }
 
     /** {@return whether this node leads the swarm: the only proof that a force succeeded} */

@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.data;
 
 import dev.holdfast.swarm.core.cluster.Excerpt;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.plan.Action;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +29,7 @@ public final class DataCheck {
 
     /** {@return what {@link #of} must know} */
     public static List<Need> needs(Plan.Act wish, World world) {
-        
+
         return movesTasks(wish.action()) && world.hasLeader()
                 ? List.of(new Need(new Question.Services(), EVERY), new Need(new Question.Containers(), EVERY))
                 : List.of();
@@ -45,7 +43,7 @@ public final class DataCheck {
 
     /** {@return null if a wish is safe; a {@link Plan.Act} if it is safe after those pins; otherwise why it is not} */
     public static @Nullable Plan of(Plan.Act wish, World world) {
-        
+
         // No node leaves without a join token, and the manager that gives it asks beforeLeave.
         if (!movesTasks(wish.action()) || wish.action() == Action.LEAVE || wish.reason() == Reason.ORDERED) {
             return null;

@@ -69,9 +69,9 @@ public final class Causes {
             new Row(Set.of(Code.NODE_DOWN), Reach.ALL, LACK),
             new Row(HOST, Reach.ALL, Code.NO_MANAGER_MAY_FAIL, Code.SERVICES_UNKNOWN),
             // A force by hand. What it has cost comes first.
-new Row(Set.of(Code.CHANGES_DROPPED, Code.QUORUM_OVERRULED), Reach.ALL, Code.FORCED_BY_OTHERS),
-new Row(Set.of(Code.FORCED_BY_OTHERS), Reach.ALL, Code.NO_MANAGER_MAY_FAIL),
-// Services.
+            new Row(Set.of(Code.CHANGES_DROPPED, Code.QUORUM_OVERRULED), Reach.ALL, Code.FORCED_BY_OTHERS),
+            new Row(Set.of(Code.FORCED_BY_OTHERS), Reach.ALL, Code.NO_MANAGER_MAY_FAIL),
+            // Services.
             new Row(Set.of(Code.NETWORK_BROKEN), Reach.ALL, Code.SERVICE_UNREACHED, Code.REPAIR_REFUSED),
             new Row(Set.of(Code.WAITS_FOR_HOST), Reach.SAME_SUBJECT, Code.SERVICES_NOT_WHOLE),
             new Row(Set.of(Code.SERVICES_NOT_WHOLE), Reach.SAME_SUBJECT, Code.SERVICE_UNREACHED),

@@ -65,7 +65,13 @@ public final class Conditions {
 
     /** {@return the plan for this moment} Pure: the same world gives the same plan. */
     public static Plan decide(World world) {
-        for (Condition condition : ALL) { Plan objection = condition.objection(world); if (objection != null) { return objection; } } return force(world, Reason.QUORUM_LOST, evidence(world));
+        for (Condition condition : ALL) {
+            Plan objection = condition.objection(world);
+            if (objection != null) {
+                return objection;
+            }
+        }
+        return force(world, Reason.QUORUM_LOST, evidence(world));
     }
 
     /**

@@ -24,7 +24,9 @@ import java.util.stream.Stream;
 public final class Healers {
 
     /** An agent misses the changes after its last poll, so equal versions may be different copies. The one that lacks some may refuse for ever. */
-static final Comparator<AgentReport> NEWEST = Comparator.comparing(AgentReport::lineage).thenComparingLong(AgentReport::logEnd).thenComparing(AgentReport::agent);
+    static final Comparator<AgentReport> NEWEST = Comparator.comparing(AgentReport::lineage)
+            .thenComparingLong(AgentReport::logEnd)
+            .thenComparing(AgentReport::agent);
 
     private static final Duration FIRST_NEWS_WITHIN = Duration.ofMinutes(1);
 
@@ -58,15 +60,17 @@ static final Comparator<AgentReport> NEWEST = Comparator.comparing(AgentReport::
 
     /** {@return since when it is up to this host: as MASTER, or because it is asked} */
     public static Optional<Moment> since(World world) {
-        if (world.role().isMaster() || world.role().requests().isEmpty()) { return Optional.ofNullable(world.role().masterSince()); } return world.role().requests().stream()
-                        .filter(request -> request.value().request() instanceof PeerRequest.Heal
-                                && mayAsk(request.value().agent(), world))
-                        .map(Timed::since)
-                        .min(Moment::compareTo)
-                        // Otherwise that MASTER heals, and only one may.
-                        .filter(_ -> world.agents(SwarmSnapshot.MAX_AGE).stream()
-                                .noneMatch(other ->
-                                        isHealer(other) && other.lineage().compareTo(world.version()) >= 0));
+        if (world.role().isMaster() || world.role().requests().isEmpty()) {
+            return Optional.ofNullable(world.role().masterSince());
+        }
+        return world.role().requests().stream()
+                .filter(request -> request.value().request() instanceof PeerRequest.Heal
+                        && mayAsk(request.value().agent(), world))
+                .map(Timed::since)
+                .min(Moment::compareTo)
+                // Otherwise that MASTER heals, and only one may.
+                .filter(_ -> world.agents(SwarmSnapshot.MAX_AGE).stream()
+                        .noneMatch(other -> isHealer(other) && other.lineage().compareTo(world.version()) >= 0));
     }
 
     /** {@return whether that agent's request to heal counts} One that does not act makes no other host act either. */

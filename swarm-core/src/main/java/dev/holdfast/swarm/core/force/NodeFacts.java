@@ -53,7 +53,10 @@ record NodeFacts(
     static boolean areHarmless(World world) {
         Engine.Reading poll = Objects.requireNonNull(world.engine().poll()).value();
         LocalFacts local = LocalFacts.of(world);
-        if (SwarmState.isOutOfOrder(poll.snapshot().state())) { return poll.snapshot().engineFault() == EngineFault.NONE; } return !poll.liveRestore()
+        if (SwarmState.isOutOfOrder(poll.snapshot().state())) {
+            return poll.snapshot().engineFault() == EngineFault.NONE;
+        }
+        return !poll.liveRestore()
                 && local.moved() == null
                 && local.freeBytes() >= RAFT_FILE_BYTES
                 && world.memory().copy().missingIn(local.lastIndex()) == 0

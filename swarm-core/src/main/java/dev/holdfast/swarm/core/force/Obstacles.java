@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.force;
 
-import java.util.ArrayList;
-import java.util.Optional;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -12,8 +10,9 @@ import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Storage;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** What keeps this host from healing, however long it waits. Findings, the report and the choice of a healer share it. */
@@ -29,9 +28,14 @@ public final class Obstacles {
     /** {@return those of a manager that runs, besides a {@link Diagnosis}} They can be known while there is a leader. */
     public static List<Plan> ofManager(World world) {
         List<Plan> found = new ArrayList<>();
-Optional.ofNullable(ofFolder(world)).ifPresent(found::add);
-for (Condition condition : OF_THIS_HOST) { if (condition.objection(world) instanceof Plan.Refuse refusal) { found.add(refusal); } }
-return found; }
+        Optional.ofNullable(ofFolder(world)).ifPresent(found::add);
+        for (Condition condition : OF_THIS_HOST) {
+            if (condition.objection(world) instanceof Plan.Refuse refusal) {
+                found.add(refusal);
+            }
+        }
+        return found;
+    }
 
     /** {@return why another host must heal in its place; null if none must} */
     public static @Nullable Reason first(World world) {

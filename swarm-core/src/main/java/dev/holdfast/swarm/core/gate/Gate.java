@@ -148,9 +148,11 @@ public record Gate(List<Check> checks) {
     }
 
     /** {@return whether a user's script may force in this agent's place} An operator who only pauses healing wants no force at all. */
-public static boolean leavesForceToScripts(HealMode inFile, HealMode active) { return inFile == HealMode.OBSERVE && active == HealMode.OBSERVE; }
+    public static boolean leavesForceToScripts(HealMode inFile, HealMode active) {
+        return inFile == HealMode.OBSERVE && active == HealMode.OBSERVE;
+    }
 
-private static boolean isAnnounced(Plan.Act wish, World world) {
+    private static boolean isAnnounced(Plan.Act wish, World world) {
         return world.history()
                 .running()
                 .filter(entry -> entry.act().sameAs(wish))

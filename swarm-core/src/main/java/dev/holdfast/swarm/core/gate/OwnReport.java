@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.gate;
 
-import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -13,6 +12,7 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 
@@ -40,7 +40,8 @@ public final class OwnReport {
                 null,
                 null,
                 null,
-                ForceNews.NONE, 0);
+                ForceNews.NONE,
+                0);
     }
 
     public static AgentReport of(String agent, World world) {
@@ -73,6 +74,7 @@ public final class OwnReport {
                         .orElse(null),
                 Obstacles.first(world),
                 world.memory().foreignForce(),
-                world.memory().absence().news(world), world.engine().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0);
+                world.memory().absence().news(world),
+                world.engine().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0);
     }
 }

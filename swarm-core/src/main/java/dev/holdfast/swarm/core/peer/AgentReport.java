@@ -43,7 +43,8 @@ public record AgentReport(
         @Nullable Set<String> unnamedVolumes,
         @Nullable Reason obstacle,
         @Nullable ForeignForce foreignForce,
-        ForceNews forces, long logEnd) {
+        ForceNews forces,
+        long logEnd) {
 
     /** A host with more services does not list them. */
     public static final int MAX_SERVICES = 200;

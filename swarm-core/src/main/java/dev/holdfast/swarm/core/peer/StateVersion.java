@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.peer;
 
-import java.util.Comparator;
-
 /**
  * How new a manager's copy of the cluster is. Of two copies that are no longer in touch, the greater one has the newer state.
  *

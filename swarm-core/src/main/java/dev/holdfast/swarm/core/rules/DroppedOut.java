@@ -76,7 +76,10 @@ record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders,
         return new Question.Ask(speaker.agent(), new PeerRequest.Standing(own.id()));
     }
 
-    Verdict verdict() { if (speakers.isEmpty() && world.hasLeader()) { return new Stays(Plan.allWell()); }
+    Verdict verdict() {
+        if (speakers.isEmpty() && world.hasLeader()) {
+            return new Stays(Plan.allWell());
+        }
         if (speakers.stream()
                 .anyMatch(speaker -> world.answer(question(speaker)).isEmpty())) {
             return new Stays(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));

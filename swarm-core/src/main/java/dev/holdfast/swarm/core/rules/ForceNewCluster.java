@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.rules;
 
-import java.util.ArrayList;
 import dev.holdfast.swarm.core.force.Conditions;
 import dev.holdfast.swarm.core.force.Evidence;
 import dev.holdfast.swarm.core.force.Healers;
@@ -11,9 +10,9 @@ import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Order;
 import dev.holdfast.swarm.core.world.Votes;
 import dev.holdfast.swarm.core.world.World;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Makes this node the only manager if the quorum is lost for good, or asks the host that should. */
 final class ForceNewCluster implements Rule {
@@ -32,4 +31,8 @@ final class ForceNewCluster implements Rule {
     @Override
     public List<Need> needs(World world) {
         Optional<AgentReport> asked = world.timers().order() == Order.HEAL ? Optional.empty() : Healers.toAsk(world);
-        List<Need> needs = new ArrayList<>(Evidence.needs(world)); asked.ifPresent(other -> needs.add(new Need(Healers.request(other), Evidence.URGENT))); return needs; } }
+        List<Need> needs = new ArrayList<>(Evidence.needs(world));
+        asked.ifPresent(other -> needs.add(new Need(Healers.request(other), Evidence.URGENT)));
+        return needs;
+    }
+}

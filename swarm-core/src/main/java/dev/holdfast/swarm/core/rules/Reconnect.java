@@ -70,8 +70,11 @@ final class Reconnect implements Rule {
 
     private static List<Manager> stalled(World world) {
         Set<Endpoint> stalled = world.answer(new Question.Stalled()).orElse(Set.of());
-        return stalled.isEmpty() ? List.of() : world.managers().stream().filter(manager -> manager.endpoint() != null && stalled.contains(manager.endpoint()))
-                .toList();
+        return stalled.isEmpty()
+                ? List.of()
+                : world.managers().stream()
+                        .filter(manager -> manager.endpoint() != null && stalled.contains(manager.endpoint()))
+                        .toList();
     }
 
     /**

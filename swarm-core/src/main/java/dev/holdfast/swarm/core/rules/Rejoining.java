@@ -116,9 +116,14 @@ record Rejoining(World world, History.Entry left, Call.Leave leave, History step
     }
 
     /** It may be left from an even earlier node on this host. */
-private boolean writes(TaskContainer task) { return !task.frozen() && world.memory().tasks().services().stream().anyMatch(one -> one.spec().localData() && one.spec().id().equals(task.serviceId())); }
+    private boolean writes(TaskContainer task) {
+        return !task.frozen()
+                && world.memory().tasks().services().stream()
+                        .anyMatch(
+                                one -> one.spec().localData() && one.spec().id().equals(task.serviceId()));
+    }
 
-private List<String> agents() {
+    private List<String> agents() {
         Leaders leaders = Leaders.of(world, leave.former());
         boolean late = !left.ended().isWithin(NEWEST_COPY_ONLY, world.now());
         // An old copy with one manager will be discarded, unless a second one joins it.

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Removes the VXLAN links that the engine left behind.
@@ -32,13 +31,17 @@ final class RemoveLink implements Rule {
 
     @Override
     public Plan decide(World world) {
-        List<Call.RemoveLink> links = links(world); return links.isEmpty() ? Plan.allWell() : links.stream().filter(link -> world.answers()
-                        .to(new Question.LinkDown(link.index()))
-                        .filter(down -> down.value() && down.heldFor(STALE_AFTER))
-                        .isPresent())
-                .min(Comparator.comparing(world::isOverLimit))
-                .<Plan>map(link -> new Plan.Act(link, Reason.STALE_VXLAN, link.subject()))
-                .orElse(Plan.allWell());
+        List<Call.RemoveLink> links = links(world);
+        return links.isEmpty()
+                ? Plan.allWell()
+                : links.stream()
+                        .filter(link -> world.answers()
+                                .to(new Question.LinkDown(link.index()))
+                                .filter(down -> down.value() && down.heldFor(STALE_AFTER))
+                                .isPresent())
+                        .min(Comparator.comparing(world::isOverLimit))
+                        .<Plan>map(link -> new Plan.Act(link, Reason.STALE_VXLAN, link.subject()))
+                        .orElse(Plan.allWell());
     }
 
     @Override
@@ -51,9 +54,14 @@ final class RemoveLink implements Rule {
         return List.copyOf(needs);
     }
 
-    private static List<Call.RemoveLink> links(World world) { Map<Integer, String> down = world.answer(new Question.LinksDown()).orElse(Map.of()); return down.isEmpty() ? List.of() : new TreeMap<>(down)
-                .entrySet().stream()
-                        .filter(link -> NAME.matcher(link.getValue()).matches())
-                        .map(link -> new Call.RemoveLink(link.getValue(), link.getKey())).toList();
+    private static List<Call.RemoveLink> links(World world) {
+        Map<Integer, String> down = world.answer(new Question.LinksDown()).orElse(Map.of());
+        return down.isEmpty()
+                ? List.of()
+                : new TreeMap<>(down)
+                        .entrySet().stream()
+                                .filter(link -> NAME.matcher(link.getValue()).matches())
+                                .map(link -> new Call.RemoveLink(link.getValue(), link.getKey()))
+                                .toList();
     }
 }

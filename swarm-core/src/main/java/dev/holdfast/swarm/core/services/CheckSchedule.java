@@ -77,9 +77,10 @@ public final class CheckSchedule {
     }
 
     private static boolean isRequested(Question<?> question, World world) {
-        return !world.role().requests().isEmpty() && world.role().requests().stream()
-                .anyMatch(request -> request.value().request() instanceof PeerRequest.CheckServices
-                        && isOlder(question, request.seen(), world));
+        return !world.role().requests().isEmpty()
+                && world.role().requests().stream()
+                        .anyMatch(request -> request.value().request() instanceof PeerRequest.CheckServices
+                                && isOlder(question, request.seen(), world));
     }
 
     private static boolean isOlder(Question<?> question, Moment then, World world) {

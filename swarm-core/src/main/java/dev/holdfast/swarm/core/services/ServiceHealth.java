@@ -81,8 +81,13 @@ public record ServiceHealth(
     /** {@return when the oldest answer of the last round was asked for} So it changes only when all are new. */
     public static Optional<Instant> lastRound(World world) {
         List<Instant> asked = new ArrayList<>();
-for (Question<?> question : CheckSchedule.QUESTIONS) { world.answers().to(question).ifPresent(answer -> asked.add(answer.asked().wall())); }
-return asked.size() < CheckSchedule.QUESTIONS.size() ? Optional.empty() : Optional.of(Collections.min(asked)); }
+        for (Question<?> question : CheckSchedule.QUESTIONS) {
+            world.answers()
+                    .to(question)
+                    .ifPresent(answer -> asked.add(answer.asked().wall()));
+        }
+        return asked.size() < CheckSchedule.QUESTIONS.size() ? Optional.empty() : Optional.of(Collections.min(asked));
+    }
 
     /** {@return every check, also those that pass} */
     public static List<CheckResult> checks(World world, SwarmSnapshot seen, Workload all) {

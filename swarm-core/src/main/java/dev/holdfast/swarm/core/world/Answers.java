@@ -56,7 +56,9 @@ public record Answers(Map<Question.Key, Timed<?>> all, Map<Question.Change, Mome
             return this;
         }
         Moment since = before != null && before.value().equals(answer.value()) ? before.since() : answer.seen();
-        Map<Question.Key, Timed<?>> next = HashMap.newHashMap(all.size() + 1); all.forEach(next::put); next.put(answer.question().key(), new Timed<>(answer.value(), answer.asked(), answer.seen(), since));
+        Map<Question.Key, Timed<?>> next = HashMap.newHashMap(all.size() + 1);
+        all.forEach(next::put);
+        next.put(answer.question().key(), new Timed<>(answer.value(), answer.asked(), answer.seen(), since));
         return new Answers(Collections.unmodifiableMap(next), changes);
     }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import java.util.ArrayList;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -8,6 +7,7 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Moment;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -108,7 +108,13 @@ public record Hosts(
 
     /** {@return the reports that are younger than {@code age}} */
     public List<AgentReport> heardWithin(Duration age, Moment now) {
-        List<AgentReport> reports = new ArrayList<>(all.size()); for (Host host : all) { if (host.heard().isWithin(age, now)) { reports.add(host.report()); } } return reports;
+        List<AgentReport> reports = new ArrayList<>(all.size());
+        for (Host host : all) {
+            if (host.heard().isWithin(age, now)) {
+                reports.add(host.report());
+            }
+        }
+        return reports;
     }
 
     public Optional<Host> named(String agent) {

@@ -46,7 +46,8 @@ public record Memory(
         }
         boolean polled = answer.question() instanceof Question.Poll;
         SwarmSnapshot snapshot = poll.value().snapshot();
-        Memory next = new Memory( everInSwarm || !snapshot.nodeId().isEmpty() || snapshot.state() == SwarmState.LOCKED,
+        Memory next = new Memory(
+                everInSwarm || !snapshot.nodeId().isEmpty() || snapshot.state() == SwarmState.LOCKED,
                 poll.value().dataFolder().isEmpty() ? dataFolder : poll.value().dataFolder(),
                 polled ? known.after(snapshot) : known,
                 copy.after(answer, poll, world),
@@ -57,7 +58,7 @@ public record Memory(
                 announcements.after(seen, world),
                 absence.after(answer, snapshot, world),
                 world.timers().partition().saved(partition));
-// Each round compares it with what is saved, which is quick for the same parts.
-return polled && next.equals(this) ? this : next;
+        // Each round compares it with what is saved, which is quick for the same parts.
+        return polled && next.equals(this) ? this : next;
     }
 }

@@ -20,7 +20,9 @@ public sealed interface Observation {
     /** {@return the answer, if this is one to that question} */
     @SuppressWarnings("unchecked")
     default <T> Optional<Answered<T>> answerTo(Question<T> question) {
-        return this instanceof Answered<?> answer && answer.question().getClass() == question.getClass() && answer.question().equals(question)
+        return this instanceof Answered<?> answer
+                        && answer.question().getClass() == question.getClass()
+                        && answer.question().equals(question)
                 ? Optional.of((Answered<T>) answer)
                 : Optional.empty();
     }

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import java.util.ArrayList;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Reach;
@@ -11,6 +10,7 @@ import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +59,12 @@ public record Partition(
                 saved.proven().isEmpty() ? null : now);
     }
 
-    Saved saved(Saved before) { return before.clusterId.equals(clusterId) && before.proven.equals(proven) && before.rivals.equals(rivals.keySet()) ? before : new Saved(clusterId, proven, Set.copyOf(rivals.keySet()));
+    Saved saved(Saved before) {
+        return before.clusterId.equals(clusterId)
+                        && before.proven.equals(proven)
+                        && before.rivals.equals(rivals.keySet())
+                ? before
+                : new Saved(clusterId, proven, Set.copyOf(rivals.keySet()));
     }
 
     /** {@return whether a manager may have forced out of this host's sight} */
@@ -73,11 +77,17 @@ public record Partition(
         if (clusterId.isEmpty() || !watches(world)) {
             return List.of();
         }
-        boolean calm = witnessLost == null && rivals.isEmpty(); Duration every = calm ? IDLE : ALERT;
-List<Need> needs = new ArrayList<>();
-witnesses(world).forEach(witness -> needs.add(new Need(witness, every)));
-for (Endpoint other : calm ? List.<Endpoint>of() : others(world)) { if (witnessLost != null || rivals.containsKey(other)) { needs.add(new Need(new Question.Port(other), every)); } }
-return List.copyOf(needs); }
+        boolean calm = witnessLost == null && rivals.isEmpty();
+        Duration every = calm ? IDLE : ALERT;
+        List<Need> needs = new ArrayList<>();
+        witnesses(world).forEach(witness -> needs.add(new Need(witness, every)));
+        for (Endpoint other : calm ? List.<Endpoint>of() : others(world)) {
+            if (witnessLost != null || rivals.containsKey(other)) {
+                needs.add(new Need(new Question.Port(other), every));
+            }
+        }
+        return List.copyOf(needs);
+    }
 
     Partition after(Observation seen, World world) {
         return switch (seen instanceof Observation.Answered<?> answer ? answer.question() : null) {

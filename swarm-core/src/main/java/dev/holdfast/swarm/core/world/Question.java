@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import org.jspecify.annotations.Nullable;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
@@ -27,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Something that a sensor can find out without changing anything. Equal questions share one answer.
@@ -59,9 +59,17 @@ public sealed interface Question<T> {
     }
 
     /** A question in a hash table. Without the class they would collide: every record without components has the hash code 0. */
-    record Key(int hash, Question<?> question) { @Override public int hashCode() { return hash; }
+    record Key(int hash, Question<?> question) {
+        @Override
+        public int hashCode() {
+            return hash;
+        }
 
- @Override public boolean equals(@Nullable Object other) { return other instanceof Key key && question.equals(key.question); } }
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Key key && question.equals(key.question);
+        }
+    }
 
     default Key key() {
         return new Key(31 * getClass().getName().hashCode() + hashCode(), this);

@@ -152,6 +152,7 @@ public record Rehearsal(World real, Loss loss, World world) {
                 now.unnamedVolumes(),
                 now.obstacle(),
                 null,
-                ForceNews.NONE, 0);
+                ForceNews.NONE,
+                0);
     }
 }

@@ -77,9 +77,11 @@ public record Timers(
     }
 
     private List<Timed<Plan.Act>> wished(Observation.Planned planned, Moment now) {
-        return planned.wishes().isEmpty() ? List.of() : planned.wishes().stream()
-                .map(act -> new Timed<>(act, now, now, wantedSince(act, now)))
-                .toList();
+        return planned.wishes().isEmpty()
+                ? List.of()
+                : planned.wishes().stream()
+                        .map(act -> new Timed<>(act, now, now, wantedSince(act, now)))
+                        .toList();
     }
 
     private Call.@Nullable PutBack putBackAfter(Observation seen) {
@@ -92,7 +94,9 @@ public record Timers(
     }
 
     private Map<Reason, Moment> refused(Observation.Planned planned, Moment now) {
-        return planned.refusals().equals(refusals.keySet()) ? refusals : planned.refusals().stream()
-                .collect(Collectors.toMap(reason -> reason, reason -> refusals.getOrDefault(reason, now)));
+        return planned.refusals().equals(refusals.keySet())
+                ? refusals
+                : planned.refusals().stream()
+                        .collect(Collectors.toMap(reason -> reason, reason -> refusals.getOrDefault(reason, now)));
     }
 }

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import java.util.ArrayList;
-import java.util.stream.Stream;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -18,8 +16,10 @@ import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** All that this agent knows at one moment. Rules, the gate and findings read nothing else. Immutable. */
@@ -93,7 +93,8 @@ public record World(
 
     /** {@return whether each has an answer, of any age} */
     public boolean knows(List<Need> needs) {
-        return needs.isEmpty() || needs.stream().allMatch(need -> answer(need.question()).isPresent());
+        return needs.isEmpty()
+                || needs.stream().allMatch(need -> answer(need.question()).isPresent());
     }
 
     public boolean hasLeader() {
@@ -175,12 +176,18 @@ public record World(
     /** {@return whether an agent's node belongs to this node's cluster} */
     public boolean isSameCluster(AgentReport report) {
         String own = clusterId().isEmpty() ? memory.copy().clusterId() : clusterId();
-        return (!own.isEmpty() && own.equals(report.clusterId()))
-                || isOtherManager(report.nodeId()); }
+        return (!own.isEmpty() && own.equals(report.clusterId())) || isOtherManager(report.nodeId());
+    }
 
-/** Whether {@link #membership} has it, without building that for each report. */
-private boolean isOtherManager(String id) { SwarmSnapshot seen = engine.snapshot();
-return seen != null && !seen.nodeId().isEmpty() && !seen.nodeId().equals(id) && Stream.concat(memory.known().managersFor(seen.nodeId()).stream(), seen.managers().stream()).anyMatch(manager -> manager.id().equals(id)); }
+    /** Whether {@link #membership} has it, without building that for each report. */
+    private boolean isOtherManager(String id) {
+        SwarmSnapshot seen = engine.snapshot();
+        return seen != null
+                && !seen.nodeId().isEmpty()
+                && !seen.nodeId().equals(id)
+                && Stream.concat(memory.known().managersFor(seen.nodeId()).stream(), seen.managers().stream())
+                        .anyMatch(manager -> manager.id().equals(id));
+    }
 
     /** {@return the reports that are younger than {@code age}, also of agents outside of this cluster} */
     public List<AgentReport> heard(Duration age) {
@@ -189,7 +196,9 @@ return seen != null && !seen.nodeId().isEmpty() && !seen.nodeId().equals(id) && 
 
     /** {@return the reports of this cluster's agents that are younger than {@code age}} */
     public List<AgentReport> agents(Duration age) {
-        List<AgentReport> reports = new ArrayList<>(heard(age)); reports.removeIf(report -> !isSameCluster(report)); return reports;
+        List<AgentReport> reports = new ArrayList<>(heard(age));
+        reports.removeIf(report -> !isSameCluster(report));
+        return reports;
     }
 
     /** {@return this world as it would go on if that were lost now, and the quorum with it} */

@@ -1,24 +1,24 @@
 package dev.holdfast.swarm.core.data;
 
-import dev.holdfast.swarm.core.cluster.NodeSetup;
-import java.util.Optional;
-import dev.holdfast.swarm.core.cluster.OwnNode;
-import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.rules.Rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -180,10 +180,13 @@ class DataCheckTest {
     @ParameterizedTest
     @CsvSource({"true, OLD_TASK_RUNS", "false, REJOINING"})
     void noNodeJoinsBesideAWriterOfAnEarlierNode(boolean data, Reason reason) {
-shop.data = data;
-shop.runsOn("m1").look().scene.engine(SwarmState.INACTIVE);
-OwnNode later = new OwnNode("m9", Scene.CLUSTER, "10.0.0.1", 2377, true, 0, "active");
-shop.scene.hears(Scene.report(2, SwarmState.HAS_LEADER, null)).fact(new Question.NewAddress("10.0.0.1"), Optional.empty()).did(new Plan.Act(new Call.Leave(later, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""), Result.SUCCESS);
-assertThat(Rules.REJOIN.decide(shop.scene.pass(1).world()).reason()).isEqualTo(reason);
-}
+        shop.data = data;
+        shop.runsOn("m1").look().scene.engine(SwarmState.INACTIVE);
+        OwnNode later = new OwnNode("m9", Scene.CLUSTER, "10.0.0.1", 2377, true, 0, "active");
+        shop.scene
+                .hears(Scene.report(2, SwarmState.HAS_LEADER, null))
+                .fact(new Question.NewAddress("10.0.0.1"), Optional.empty())
+                .did(new Plan.Act(new Call.Leave(later, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""), Result.SUCCESS);
+        assertThat(Rules.REJOIN.decide(shop.scene.pass(1).world()).reason()).isEqualTo(reason);
+    }
 }

@@ -174,7 +174,8 @@ final class Shop {
                 unnamed,
                 null,
                 null,
-                ForceNews.NONE, 0));
+                ForceNews.NONE,
+                0));
         return this;
     }
 

@@ -146,7 +146,8 @@ class ReviveNetworkTest {
                         null,
                         null,
                         null,
-                        ForceNews.NONE, 0));
+                        ForceNews.NONE,
+                        0));
             default -> {}
         }
         assertThat(host.plan(Rules.START_NODE)).isEqualTo(plan);
