@@ -1,5 +1,7 @@
 package dev.holdfast.agent;
 
+import java.nio.file.StandardOpenOption;
+import java.util.stream.Stream;
 import static dev.holdfast.agent.Fixtures.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -267,7 +269,28 @@ class AgentTest {
     }
 
     @Test
-    void anInvalidFileIsAProblemUntilItIsFixedEvenWithoutAReload() throws Exception {
+void aFailedMessageIsAWarningAndOnlyAnErrorFailsTheCheck() throws Exception {
+ assertThat(exitOf("alerts test")).isEqualTo(ExitCode.FAILED);
+ // The fake host has an address conflict on each instance.
+Files.writeString(file, "holdfast { vrrp = null, alerts.command = /usr/bin/false }", StandardOpenOption.APPEND);
+ assertThat(exitOf("reload")).isEqualTo(ExitCode.DONE);
+ assertThat(exitOf("alerts test")).isEqualTo(ExitCode.FAILED);
+ assertThat(problems()).contains("alerts-failing");
+ assertThat(exitOf("status --check localhost")).isEqualTo(ExitCode.DONE);
+
+ write(300, "VI_2");
+ assertThat(exitOf("reload")).isEqualTo(ExitCode.CONFIGURATION);
+ assertThat(exitOf("status")).isEqualTo(ExitCode.DONE);
+ assertThat(exitOf("status --check")).isEqualTo(ExitCode.FAILED);
+ assertThat(exitOf("status --check --json localhost")).isEqualTo(ExitCode.FAILED);
+}
+
+private ExitCode exitOf(String line) {
+ PrintWriter unread = new PrintWriter(new StringWriter());
+ return new Cli((_, _, _) -> {}, unread, unread).run(Stream.concat(Stream.of(line.split(" ")), Stream.of("--run-dir", folder.resolve("run").toString())).toArray(String[]::new));
+}
+
+@Test void anInvalidFileIsAProblemUntilItIsFixedEvenWithoutAReload() throws Exception {
         write(300, "VI_2");
         await().until(() -> problems().contains("configuration-refused"));
 
