@@ -1,7 +1,5 @@
 package dev.holdfast.agent;
 
-import java.nio.file.StandardOpenOption;
-import java.util.stream.Stream;
 import static dev.holdfast.agent.Fixtures.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -40,6 +38,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.util.List;
@@ -48,6 +47,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -269,28 +269,33 @@ class AgentTest {
     }
 
     @Test
-void aFailedMessageIsAWarningAndOnlyAnErrorFailsTheCheck() throws Exception {
- assertThat(exitOf("alerts test")).isEqualTo(ExitCode.FAILED);
- // The fake host has an address conflict on each instance.
-Files.writeString(file, "holdfast { vrrp = null, alerts.command = /usr/bin/false }", StandardOpenOption.APPEND);
- assertThat(exitOf("reload")).isEqualTo(ExitCode.DONE);
- assertThat(exitOf("alerts test")).isEqualTo(ExitCode.FAILED);
- assertThat(problems()).contains("alerts-failing");
- assertThat(exitOf("status --check localhost")).isEqualTo(ExitCode.DONE);
+    void aFailedMessageIsAWarningAndOnlyAnErrorFailsTheCheck() throws Exception {
+        assertThat(exitOf("alerts test")).isEqualTo(ExitCode.FAILED);
+        // The fake host has an address conflict on each instance.
+        Files.writeString(file, "holdfast { vrrp = null, alerts.command = /usr/bin/false }", StandardOpenOption.APPEND);
+        assertThat(exitOf("reload")).isEqualTo(ExitCode.DONE);
+        assertThat(exitOf("alerts test")).isEqualTo(ExitCode.FAILED);
+        assertThat(problems()).contains("alerts-failing");
+        assertThat(exitOf("status --check localhost")).isEqualTo(ExitCode.DONE);
 
- write(300, "VI_2");
- assertThat(exitOf("reload")).isEqualTo(ExitCode.CONFIGURATION);
- assertThat(exitOf("status")).isEqualTo(ExitCode.DONE);
- assertThat(exitOf("status --check")).isEqualTo(ExitCode.FAILED);
- assertThat(exitOf("status --check --json localhost")).isEqualTo(ExitCode.FAILED);
-}
+        write(300, "VI_2");
+        assertThat(exitOf("reload")).isEqualTo(ExitCode.CONFIGURATION);
+        assertThat(exitOf("status")).isEqualTo(ExitCode.DONE);
+        assertThat(exitOf("status --check")).isEqualTo(ExitCode.FAILED);
+        assertThat(exitOf("status --check --json localhost")).isEqualTo(ExitCode.FAILED);
+    }
 
-private ExitCode exitOf(String line) {
- PrintWriter unread = new PrintWriter(new StringWriter());
- return new Cli((_, _, _) -> {}, unread, unread).run(Stream.concat(Stream.of(line.split(" ")), Stream.of("--run-dir", folder.resolve("run").toString())).toArray(String[]::new));
-}
+    private ExitCode exitOf(String line) {
+        PrintWriter unread = new PrintWriter(new StringWriter());
+        return new Cli((_, _, _) -> {}, unread, unread)
+                .run(Stream.concat(
+                                Stream.of(line.split(" ")),
+                                Stream.of("--run-dir", folder.resolve("run").toString()))
+                        .toArray(String[]::new));
+    }
 
-@Test void anInvalidFileIsAProblemUntilItIsFixedEvenWithoutAReload() throws Exception {
+    @Test
+    void anInvalidFileIsAProblemUntilItIsFixedEvenWithoutAReload() throws Exception {
         write(300, "VI_2");
         await().until(() -> problems().contains("configuration-refused"));
 

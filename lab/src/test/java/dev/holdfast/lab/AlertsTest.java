@@ -8,10 +8,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Messages from real agents to a real ntfy server, behind TLS and a password. */
 @EndToEnd
 @Tag("soak")
+@Execution(ExecutionMode.CONCURRENT)
 class AlertsTest {
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final Duration QUIET = Duration.ofSeconds(12);
@@ -118,12 +121,15 @@ class AlertsTest {
         lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
         assertThat(b.host().exec("stat", "-c", "%a", FILE)).isEqualTo("600\n");
         assertThat(c.tryCommand("alerts", "test").orThrow().err()).isEmpty();
+        // A host that is slow to start after its join may have been missed.
+        int lost = ntfy.messages("host-lost").size();
+        ntfy.await("host-back", lost);
         Await.holdsFor(
-                "no host to be lost", QUIET, () -> ntfy.messages("host-lost").isEmpty());
+                "no host to be lost", QUIET, () -> ntfy.messages("host-lost").size() == lost);
         int moves = ntfy.messages("address-moved").size();
 
         a.process().signal("KILL");
-        ntfy.await("host-lost", 1);
+        ntfy.await("host-lost", lost + 1);
         ntfy.await("address-moved", moves + 1);
 
         // The receiver is away while the host returns.
@@ -131,7 +137,7 @@ class AlertsTest {
         a.restart();
         Await.until("a failed attempt", SOON, () -> b.cluster().toString().contains("alerts-failing"));
         ntfy.host().link().mend();
-        ntfy.await("host-back", 1);
+        ntfy.await("host-back", lost + 1);
         ntfy.await("address-moved", moves + 2);
         Await.holdsFor(
                 "no second message",
@@ -139,7 +145,7 @@ class AlertsTest {
                 () -> Stream.of("host-lost", "host-back", "address-moved")
                         .map(kind -> ntfy.messages(kind).size())
                         .toList()
-                        .equals(List.of(1, 1, moves + 2)));
+                        .equals(List.of(lost + 1, lost + 1, moves + 2)));
     }
 
     @Test

@@ -2,7 +2,13 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.AlertsConfig.Format;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.Position;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -13,7 +19,7 @@ final class AlertsReader {
 
     private AlertsReader() {}
 
-    static AlertsConfig read(HoconSection alerts, ScriptWritePolicy writers) {
+    static AlertsConfig read(HoconSection alerts, ScriptWritePolicy writers, ConfigReport report) {
         Optional<URI> url = alerts.scalar("url", URL_FORM, AlertsReader::url);
         Format format = alerts.choice(
                 "format",
@@ -21,9 +27,26 @@ final class AlertsReader {
                 url.map(AlertsReader::usualFormat).orElse(Format.JSON));
         Optional<Command> command = alerts.command("command");
         alerts.finish();
+        // The URL may be in an included file. One from the environment has no line.
+        Position written = report.positions().of(alerts.path("url"));
+        if (url.isPresent() && written.line() > 0 && everybodyReads(written.file())) {
+            report.warn(
+                    ConfigWarning.WarningReason.SECRET_READABLE,
+                    alerts.path("url"),
+                    "every user of this host can read this secret; sudo chmod 600 " + written.file()
+                            + " && sudo holdfast reload");
+        }
         return new AlertsConfig(
                 url.map(found -> new AlertsConfig.Webhook(found, format)),
                 command.map(found -> new AlertsConfig.Program(found, writers)));
+    }
+
+    private static boolean everybodyReads(String file) {
+        try {
+            return Files.getPosixFilePermissions(Path.of(file)).contains(PosixFilePermission.OTHERS_READ);
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     private static URI url(String text) {

@@ -9,7 +9,6 @@ import dev.holdfast.agent.user.NameService;
 import dev.holdfast.agent.user.User;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
-import dev.holdfast.config.report.Position;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -21,7 +20,6 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -89,15 +87,6 @@ public final class ConfigHostChecks {
             command("holdfast.alerts.command", program.command());
             checkUserAndPermissions("holdfast.alerts.command", program.command(), Optional.empty(), program.writers());
         });
-        // The URL may be in an included file. One from the environment has no line.
-        Position url = positions.of("holdfast.alerts.url");
-        if (alerts.webhook().isPresent() && url.line() > 0 && host.everybodyReads(Path.of(url.file()))) {
-            warn(
-                    WarningReason.SECRET_READABLE,
-                    "holdfast.alerts.url",
-                    "every user of this host can read this secret; sudo chmod 600 " + url.file()
-                            + " && sudo holdfast reload");
-        }
     }
 
     private void instance(InstanceConfig instance) {
@@ -320,15 +309,6 @@ public final class ConfigHostChecks {
 
         /** Whether the path leads to a directory. */
         boolean hasDirectory(Path path);
-
-        /** Whether the file's mode lets every user read it. */
-        default boolean everybodyReads(Path file) {
-            try {
-                return Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
-            } catch (IOException e) {
-                return false;
-            }
-        }
 
         /** Whether this process may execute the file. */
         boolean canExecute(Path path);

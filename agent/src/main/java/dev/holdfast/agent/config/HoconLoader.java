@@ -190,7 +190,7 @@ public final class HoconLoader {
         SwarmConfig swarm = swarmReader.swarm(swarmSection, healSection, swarmWatched, reader.virtualAddresses());
         PeersConfig peers =
                 new PeersReader(report, secretFiles).read(holdfast.section("peers"), reader.virtualAddresses());
-        AlertsConfig alerts = AlertsReader.read(holdfast.secretSection("alerts"), writers);
+        AlertsConfig alerts = AlertsReader.read(holdfast.secretSection("alerts"), writers, report);
         holdfast.finish();
         if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {
             report.fault(

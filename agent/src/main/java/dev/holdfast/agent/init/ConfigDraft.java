@@ -73,10 +73,11 @@ public final class ConfigDraft implements AutoCloseable {
         return HoconLoader.ofThisHost().forCheck().load(file, text);
     }
 
-    /** {@return the warnings, except that the secret is not written yet} */
+    /** {@return the warnings, except those that come from the files not being written yet} */
     public static List<ConfigWarning> warnings(LoadedConfig checked) {
         return checked.warningsOnThisHost().stream()
                 .filter(warning -> !warning.key().endsWith("peers.secret.file"))
+                .filter(warning -> warning.reason() != ConfigWarning.WarningReason.SECRET_READABLE)
                 .toList();
     }
 

@@ -77,7 +77,7 @@ class AlertsReaderTest {
         Path included = Files.writeString(folder.resolve("alerts.conf"), "holdfast.alerts.url = \"https://x/hush\"");
         Files.setPosixFilePermissions(included, PosixFilePermissions.fromString(mode));
         Path main = Files.writeString(folder.resolve("holdfast.conf"), "include \"alerts.conf\"");
-        assertThat(ConfigLoader.load(main).warningsOnThisHost().stream()
+        assertThat(ConfigLoader.load(main).warnings().stream()
                         .anyMatch(warning -> warning.reason() == WarningReason.SECRET_READABLE))
                 .isEqualTo(warns);
     }

@@ -93,16 +93,17 @@ class ClusterFindingsTest {
     }
 
     @ParameterizedTest
-@CsvSource({"true, true, ''", "false, false, ''", "true, false, alerts-missing", "false, true, alerts-missing"})
-void allHostsThatAnswerSendAlertsOrNone(boolean a, boolean b, String expected) throws Exception {
- ObjectNode all = cluster("a MASTER 51 100 60, b BACKUP 51 90 60, c -");
- all.withObject("/agents/0/status/alerts").put("enabled", a);
- all.withObject("/agents/1/status/alerts").put("enabled", b);
+    @CsvSource({"true, true, ''", "false, false, ''", "true, false, alerts-missing", "false, true, alerts-missing"})
+    void allHostsThatAnswerSendAlertsOrNone(boolean a, boolean b, String expected) throws Exception {
+        ObjectNode all = cluster("a MASTER 51 100 60, b BACKUP 51 90 60, c -");
+        all.withObject("/agents/0/status/alerts").put("enabled", a);
+        all.withObject("/agents/1/status/alerts").put("enabled", b);
 
- assertThat(codes(Reports.cluster(all, NOW))).isEqualTo(("host-silent " + expected).strip());
-}
+        assertThat(codes(Reports.cluster(all, NOW))).isEqualTo(("host-silent " + expected).strip());
+    }
 
-@ParameterizedTest @CsvSource({"one, a, b, two-leaders", "one, a, a, ''", "one, b, a, ''", "other, a, b, ''"})
+    @ParameterizedTest
+    @CsvSource({"one, a, b, two-leaders", "one, a, a, ''", "one, b, a, ''", "other, a, b, ''"})
     void twoLeadersOfOneSwarmAreAProblem(String clusterOfB, String leaderOfA, String leaderOfB, String expected)
             throws Exception {
         ObjectNode all = cluster("a MASTER 51 100 60, b BACKUP 51 90 60");
