@@ -153,7 +153,7 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
                         .ifPresent(status -> history.look(
                                 status.peers().peers().stream()
                                         .map(PeersStatus.Peer::name)
-                                        .filter(name -> !name.isEmpty())
+                                        .filter(name -> !name.isEmpty() && !name.equals(status.node()))
                                         .toList(),
                                 status.swarm().map(AgentStatus.Healing::round),
                                 log.update(HostFindings.of(status), status.peers())));
