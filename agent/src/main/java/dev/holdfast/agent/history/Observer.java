@@ -41,7 +41,7 @@ final class Observer {
         Map<Pending, Moment> waiting = new HashMap<>();
         Map<String, Note> open = story.openOn(sight.self());
         begunInThisRun.retainAll(open.keySet());
-        for (Troubles.Change change : Troubles.changes(sight, open)) {
+        for (Troubles.Change change : Troubles.changes(sight.withoutNewcomers(story), open)) {
             Fact fact = change.fact();
             Pending id = new Pending(fact.step(), fact.key(), fact.text().isEmpty());
             Moment since = pending.getOrDefault(id, sight.now());

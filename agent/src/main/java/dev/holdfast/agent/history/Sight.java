@@ -27,6 +27,17 @@ record Sight(
         return hosts.named(host).map(one -> now.since(one.heard()));
     }
 
+    /** A host that has joined, but whose agent has never run, is not lost. */
+    Sight withoutNewcomers(Story story) {
+        List<String> known = members.stream()
+                .filter(host -> hosts.named(host).isPresent()
+                        || story.notes().stream()
+                                .anyMatch(note -> note.host().equals(host)
+                                        || note.fact().key().equals(Fact.HOST + host)))
+                .toList();
+        return new Sight(self, now, known, hosts, round, findings);
+    }
+
     List<String> silent() {
         return members.stream()
                 .filter(host -> silence(host)

@@ -41,6 +41,7 @@ class ObserverTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             a quiet day          | 600                                               |
+            one that never ran   | 120 b restart                                     |
             a hiccup             | 5 b, 60                                           |
             a host               | 60 b, 5                                           | host-lost host-back
             all others           | 60 b c, 10 c, 5                                   | host-lost host-back
