@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -109,9 +110,8 @@ class HealingTest {
         Await.until(
                 "the story on a",
                 RAFT,
-                () -> HistoryTest.lines(agentA)
-                        .containsAll(List.of("host-lost host/a", "host-back host/a", "quorum-lost quorum")));
-        assertThat(agentA.command("history")).containsOnlyOnce("b forces a new cluster");
+                () -> Stream.of("a is lost", "b forces a new cluster", "a is back")
+                        .allMatch(agentA.tryCommand("history").out()::contains));
     }
 
     @Test

@@ -16,7 +16,7 @@ class HistoryTest {
     private static final String MOVED = "address-moved address/" + AgentCluster.VIP;
 
     /** {@return the kind and key of each event} */
-    static List<String> lines(AgentProcess agent) {
+    private static List<String> lines(AgentProcess agent) {
         return agent.cluster()
                 .path("history")
                 .valueStream()
