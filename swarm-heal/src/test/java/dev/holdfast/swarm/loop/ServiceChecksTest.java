@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.loop;
 
+import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -89,13 +90,13 @@ class ServiceChecksTest {
     }
 
     @Test
-    void requestsAreServedEveryFiveSecondsAtMost() {
+    void requestsAreServedEveryFiveSecondsAtMost() { List<Moment> served = new ArrayList<>(); rig.methods.put("checkStandalone", _ -> { served.add(rig.clock.moment()); return List.of(); });
         Moment start = rig.clock.moment();
         while (start.isWithin(Duration.ofMinutes(1), rig.clock.moment())) {
             rig.loop.answer("b", new PeerRequest.CheckServices());
             rig.run(1);
         }
-        assertThat(rounds).isBetween(10, 12);
+        assertThat(served).hasSizeGreaterThanOrEqualTo(10); for (int i = 1; i < served.size(); i++) { assertThat(served.get(i).since(served.get(i - 1))).isGreaterThanOrEqualTo(Duration.ofSeconds(5)); }
     }
 
     private void runUntilForced() {
