@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.loop;
 
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +18,7 @@ import dev.holdfast.swarm.core.world.Question;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -90,13 +90,21 @@ class ServiceChecksTest {
     }
 
     @Test
-    void requestsAreServedEveryFiveSecondsAtMost() { List<Moment> served = new ArrayList<>(); rig.methods.put("checkStandalone", _ -> { served.add(rig.clock.moment()); return List.of(); });
+    void requestsAreServedEveryFiveSecondsAtMost() {
+        List<Moment> served = new ArrayList<>();
+        rig.methods.put("checkStandalone", _ -> {
+            served.add(rig.clock.moment());
+            return List.of();
+        });
         Moment start = rig.clock.moment();
         while (start.isWithin(Duration.ofMinutes(1), rig.clock.moment())) {
             rig.loop.answer("b", new PeerRequest.CheckServices());
             rig.run(1);
         }
-        assertThat(served).hasSizeGreaterThanOrEqualTo(10); for (int i = 1; i < served.size(); i++) { assertThat(served.get(i).since(served.get(i - 1))).isGreaterThanOrEqualTo(Duration.ofSeconds(5)); }
+        assertThat(served).hasSizeGreaterThanOrEqualTo(10);
+        for (int i = 1; i < served.size(); i++) {
+            assertThat(served.get(i).since(served.get(i - 1))).isGreaterThanOrEqualTo(Duration.ofSeconds(5));
+        }
     }
 
     private void runUntilForced() {

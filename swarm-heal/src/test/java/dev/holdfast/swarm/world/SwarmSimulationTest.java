@@ -198,6 +198,12 @@ class SwarmSimulationTest {
         assertThat(byWatchdog).isPositive();
     }
 
+    /** The MASTER has no engine. Two hosts report the same version, and only one has the last change. */
+    @Test
+    void theHostWithTheLastChangeIsAskedToHeal() {
+        assertThat(Worlds.harm(Scenarios.of(10773, false), GUARDED)).isNull();
+    }
+
     @Test
     void aWorldIsTheSameEachTime() {
         for (long seed = 1; seed <= 5; seed++) {
