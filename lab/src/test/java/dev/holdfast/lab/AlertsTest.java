@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
@@ -121,15 +120,12 @@ class AlertsTest {
         lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
         assertThat(b.host().exec("stat", "-c", "%a", FILE)).isEqualTo("600\n");
         assertThat(c.tryCommand("alerts", "test").orThrow().err()).isEmpty();
-        // A host that is slow to start after its join may have been missed.
-        int lost = ntfy.messages("host-lost").size();
-        ntfy.await("host-back", lost);
         Await.holdsFor(
-                "no host to be lost", QUIET, () -> ntfy.messages("host-lost").size() == lost);
+                "no host to be lost", QUIET, () -> ntfy.messages("host-lost").isEmpty());
         int moves = ntfy.messages("address-moved").size();
 
         a.process().signal("KILL");
-        ntfy.await("host-lost", lost + 1);
+        ntfy.await("host-lost", 1);
         ntfy.await("address-moved", moves + 1);
 
         // The receiver is away while the host returns.
@@ -137,15 +133,14 @@ class AlertsTest {
         a.restart();
         Await.until("a failed attempt", SOON, () -> b.cluster().toString().contains("alerts-failing"));
         ntfy.host().link().mend();
-        ntfy.await("host-back", lost + 1);
+        ntfy.await("host-back", 1);
         ntfy.await("address-moved", moves + 2);
-        Await.holdsFor(
-                "no second message",
-                QUIET,
-                () -> Stream.of("host-lost", "host-back", "address-moved")
-                        .map(kind -> ntfy.messages(kind).size())
-                        .toList()
-                        .equals(List.of(lost + 1, lost + 1, moves + 2)));
+        Await.holdsFor("no second message", QUIET, () -> {
+            assertThat(ntfy.messages("host-lost")).hasSize(1);
+            assertThat(ntfy.messages("host-back")).hasSize(1);
+            assertThat(ntfy.messages("address-moved")).hasSize(moves + 2);
+            return true;
+        });
     }
 
     @Test
