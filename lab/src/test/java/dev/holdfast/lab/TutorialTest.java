@@ -56,19 +56,16 @@ class TutorialTest {
                         "a message about the move",
                         SOON,
                         () -> messages.stream()
-                                .anyMatch(text -> text.contains("10.0.0.70") && text.contains("cube02")));
+                                .anyMatch(text -> text.contains("cube02 takes 10.0.0.70")));
             } else {
                 host(step.group("host")).host().link().mend();
+Await.until("the host to be back in the Swarm", SOON, () -> host("cube01").run("docker", "node", "ls").ok() && host("cube03").run("holdfast", "status", "--check").ok());
             }
         }
 
         assertThat(output("holdfast status")).contains("MASTER", "cube01", "cube02", "cube03");
-        assertThat(output("holdfast history")).contains("10.0.0.70", "cube01", "cube02");
+        assertThat(output("holdfast history")).contains("cube02 takes 10.0.0.70");
         assertThat(output("sudo holdfast whatif --lose cube01,cube02")).contains("cube03", "heal");
-        Await.until(
-                "a status without errors",
-                SOON,
-                () -> host("cube01").run("holdfast", "status", "--check").ok());
         host("cube01")
                 .run("test", "-f", "/usr/share/doc/holdfast/docs/how-to/install.md")
                 .orThrow();
