@@ -130,6 +130,8 @@ Await.until("the host to be back in the Swarm", SOON, () -> host("cube01").run("
             Host host = lab.host("cube0" + (i + 1), "eth0", "10.0.0." + (60 + i) + "/24");
             host.exec("ip", "route", "add", "default", "via", COMPUTER);
             Debian debian = Debian.bootBeside(Dockerd.start(host, lab), lab, DebianRoot.of("trixie", "sudo"));
+            // systemd has taken the name from the shared file system.
+            debian.run("hostname", host.name()).orThrow();
             debian.write("/etc/hosts", "127.0.0.1 localhost " + host.name() + "\n" + COMPUTER + " ntfy.lan\n");
             Files.copy(deb, host.folder().resolve("debian/upper").resolve(deb.getFileName()));
             hosts.put(host.name(), debian);
