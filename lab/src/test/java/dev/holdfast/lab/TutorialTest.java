@@ -55,11 +55,16 @@ class TutorialTest {
                 Await.until(
                         "a message about the move",
                         SOON,
-                        () -> messages.stream()
-                                .anyMatch(text -> text.contains("cube02 takes 10.0.0.70")));
+                        () -> messages.stream().anyMatch(text -> text.contains("cube02 takes 10.0.0.70")));
             } else {
                 host(step.group("host")).host().link().mend();
-Await.until("the host to be back in the Swarm", SOON, () -> host("cube01").run("docker", "node", "ls").ok() && host("cube03").run("holdfast", "status", "--check").ok());
+                Await.until(
+                        "the host to be back in the Swarm",
+                        SOON,
+                        () -> host("cube01").run("docker", "node", "ls").ok()
+                                && host("cube03")
+                                        .run("holdfast", "status", "--check")
+                                        .ok());
             }
         }
 
