@@ -1,8 +1,8 @@
 # ansible-playbook -i INVENTORY holdfast.yml; see docs/how-to/ansible.md.
 - name: Holdfast, host by host
   hosts: holdfast
+  # A host that fails ends the run.
   serial: 1
-  any_errors_fatal: true
   become: true
   gather_facts: false
   vars:
