@@ -207,7 +207,7 @@ class ContainerTest {
         on(a, "docker-compose stop");
         lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
         assertThat(state(a, "ExitCode")).isEqualTo("0");
-        assertThat(log(a)).contains("handed over");
+        assertThat(log(a)).contains("stopped (" + b.host().address() + " took over");
     }
 
     @Test
