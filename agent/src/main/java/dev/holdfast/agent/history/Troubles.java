@@ -127,7 +127,7 @@ final class Troubles {
         }
     }
 
-    /** An upgrade is no news. And after a start or a cut, the hosts are heard one by one. */
+    /** An upgrade is no news. And after a start or a cut, the hosts are heard one by one: slowly, while they boot. */
     private void lose(String key, String host, String text) {
         boolean expected = hasLeft(host)
                 || sight.silence(host)
@@ -138,7 +138,7 @@ final class Troubles {
                 key,
                 text,
                 hasLeft(host) ? Duration.ZERO : sight.silence(host).orElse(Duration.ZERO),
-                expected ? A_WHILE : BRIEFLY);
+                sight.silence(host).isEmpty() ? LONG : expected ? A_WHILE : BRIEFLY);
     }
 
     private boolean hasLeft(String host) {

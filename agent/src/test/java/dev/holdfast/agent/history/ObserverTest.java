@@ -42,6 +42,7 @@ class ObserverTest {
     @CsvSource(delimiter = '|', textBlock = """
             a quiet day          | 600                                               |
             one that never ran   | 120 b restart                                     |
+            a slow start         | 60 b, 60, 40 b restart, 60                        | host-lost host-back
             a hiccup             | 5 b, 60                                           |
             a host               | 60 b, 5                                           | host-lost host-back
             all others           | 60 b c, 10 c, 5                                   | host-lost host-back
