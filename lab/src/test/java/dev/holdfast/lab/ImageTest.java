@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import java.io.File;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -50,7 +51,16 @@ class ImageTest {
     }
 
     @Test
-    void eachJarHasItsReasonInTheDesignAndEachReasonItsJar() throws IOException {
+void thePinWatchdogGetsReadyAndEndsWithoutPins() throws Exception {
+Process watchdog = new ProcessBuilder(IMAGE + "/runtime/bin/java", "@" + IMAGE + "/lib/java.options", "-cp", IMAGE + "/lib/holdfast.jar", "dev.holdfast.agent.heal.PinWatchdogProcess", "unix:///no/engine").redirectInput(new File("/dev/null")).start();
+try {
+assertThat(watchdog.waitFor(Duration.ofMinutes(2))).isTrue();
+assertThat(watchdog.exitValue()).isZero();
+assertThat(watchdog.getInputStream().readAllBytes()).containsExactly(0);
+} finally { watchdog.destroyForcibly(); }
+}
+
+@Test void eachJarHasItsReasonInTheDesignAndEachReasonItsJar() throws IOException {
         String design = Files.readString(ROOT.resolve("docs/contributing/design.md"));
         String table = design.substring(design.indexOf("| jars | why they are there |"));
         Set<String> named = table.lines()
