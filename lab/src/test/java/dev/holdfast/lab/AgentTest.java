@@ -51,8 +51,14 @@ class AgentTest {
         Instant taken = watch.awaitTakenBy(b, before, SOON);
         assertThat(a.holds(Router.VIP)).isFalse();
         assertThat(agentA.process().isAlive()).isFalse();
-        Instant resigned = Await.value("the advert with priority 0", SOON, () -> sniffer.adverts().stream()
-                .filter(advert -> advert.source().equals(a.address()) && advert.priority() == 0).findFirst().orElse(null)).at();
+        Instant resigned = Await.value(
+                        "the advert with priority 0",
+                        SOON,
+                        () -> sniffer.adverts().stream()
+                                .filter(advert -> advert.source().equals(a.address()) && advert.priority() == 0)
+                                .findFirst()
+                                .orElse(null))
+                .at();
         // Skew_Time alone, not Master_Down_Interval: the advert with priority 0 says that nobody need be waited for.
         assertThat(Duration.between(resigned, taken))
                 .isBetween(
@@ -164,7 +170,11 @@ class AgentTest {
         delete(healthy);
         lab.awaitSoleHolder(b, Router.VIP, SOON);
         agentA.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
-        Await.until("a to have said its lower priority", SOON, () -> sniffer.adverts().stream().anyMatch(advert -> advert.source().equals(a.address()) && advert.priority() == 50));
+        Await.until(
+                "a to have said its lower priority",
+                SOON,
+                () -> sniffer.adverts().stream()
+                        .anyMatch(advert -> advert.source().equals(a.address()) && advert.priority() == 50));
 
         a.write("healthy", "");
         lab.awaitSoleHolder(a, Router.VIP, SOON);

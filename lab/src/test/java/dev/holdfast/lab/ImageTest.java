@@ -1,12 +1,12 @@
 package dev.holdfast.lab;
 
-import java.io.File;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,16 +51,27 @@ class ImageTest {
     }
 
     @Test
-void thePinWatchdogGetsReadyAndEndsWithoutPins() throws Exception {
-Process watchdog = new ProcessBuilder(IMAGE + "/runtime/bin/java", "@" + IMAGE + "/lib/java.options", "-cp", IMAGE + "/lib/holdfast.jar", "dev.holdfast.agent.heal.PinWatchdogProcess", "unix:///no/engine").redirectInput(new File("/dev/null")).start();
-try {
-assertThat(watchdog.waitFor(Duration.ofMinutes(2))).isTrue();
-assertThat(watchdog.exitValue()).isZero();
-assertThat(watchdog.getInputStream().readAllBytes()).containsExactly(0);
-} finally { watchdog.destroyForcibly(); }
-}
+    void thePinWatchdogGetsReadyAndEndsWithoutPins() throws Exception {
+        Process watchdog = new ProcessBuilder(
+                        IMAGE + "/runtime/bin/java",
+                        "@" + IMAGE + "/lib/java.options",
+                        "-cp",
+                        IMAGE + "/lib/holdfast.jar",
+                        "dev.holdfast.agent.heal.PinWatchdogProcess",
+                        "unix:///no/engine")
+                .redirectInput(new File("/dev/null"))
+                .start();
+        try {
+            assertThat(watchdog.waitFor(Duration.ofMinutes(2))).isTrue();
+            assertThat(watchdog.exitValue()).isZero();
+            assertThat(watchdog.getInputStream().readAllBytes()).containsExactly(0);
+        } finally {
+            watchdog.destroyForcibly();
+        }
+    }
 
-@Test void eachJarHasItsReasonInTheDesignAndEachReasonItsJar() throws IOException {
+    @Test
+    void eachJarHasItsReasonInTheDesignAndEachReasonItsJar() throws IOException {
         String design = Files.readString(ROOT.resolve("docs/contributing/design.md"));
         String table = design.substring(design.indexOf("| jars | why they are there |"));
         Set<String> named = table.lines()

@@ -117,7 +117,11 @@ class MonitoringTest {
         // The MASTER is cut off: one is left alone, and it knows.
         a.link().cut();
         prometheus.awaitFiring(SOON, "HoldfastAgentDown", "HoldfastNoBackup");
-        Await.untilEqual("the MASTERs", SOON, () -> prometheus.query("holdfast_vrrp_state == 2").findValuesAsText("instance"), List.of(b.address() + ":9651"));
+        Await.untilEqual(
+                "the MASTERs",
+                SOON,
+                () -> prometheus.query("holdfast_vrrp_state == 2").findValuesAsText("instance"),
+                List.of(b.address() + ":9651"));
         a.link().mend();
         prometheus.awaitOnly(SOON, NO_ENGINE);
 

@@ -78,7 +78,10 @@ class PeersTest {
                 SOON,
                 () -> agentA.metric("holdfast_peers_refused_total", "reason", "wrong-secret") > 0);
         assertThat(agentC.metric("holdfast_peers_connected")).isZero();
-        Await.until("a to say why", SOON, () -> agentA.command("status", "localhost").matches("(?s)(?=.*agents named: 3).*wrong-secret.*"));
+        Await.until(
+                "a to say why",
+                SOON,
+                () -> agentA.command("status", "localhost").matches("(?s)(?=.*agents named: 3).*wrong-secret.*"));
 
         // An agent that is cut off is no longer heard, and heard again by itself.
         b.link().cut();
@@ -115,7 +118,10 @@ class PeersTest {
                 SOON,
                 () -> agentA.metric("holdfast_peers_refused_total", "reason", "key-changed") > 0);
         assertThat(agentC.metric("holdfast_peers_connected")).isZero();
-        Await.until("c to say why", SOON, () -> agentC.command("status", "localhost").contains("key-changed"));
+        Await.until(
+                "c to say why",
+                SOON,
+                () -> agentC.command("status", "localhost").contains("key-changed"));
         agentA.process().awaitLine("if b was reinstalled, run holdfast join there", SOON);
         agentB.restart();
         awaitConnected(agentA, 1);

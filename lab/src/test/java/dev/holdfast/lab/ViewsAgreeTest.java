@@ -94,7 +94,9 @@ class ViewsAgreeTest {
                 SOON,
                 () -> problems.get().containsAll(List.of("two-masters", "adverts-refused")));
 
-        b.reload(configB); b.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON); hostB.exec("iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--dport", "9652", "-j", "DROP");
+        b.reload(configB);
+        b.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
+        hostB.exec("iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--dport", "9652", "-j", "DROP");
 
         Await.until(
                 "the firewall to be named",

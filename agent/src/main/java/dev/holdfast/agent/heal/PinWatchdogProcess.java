@@ -14,6 +14,7 @@ import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.PinWatchdog;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,9 +89,11 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
     }
 
     @Override
-    public void arm(List<Call.Tie> pins) throws IOException {
+    public void arm(List<Call.Tie> pins) {
         try (OutputStream input = process.getOutputStream()) {
             input.write(new ObjectMapper().writeValueAsBytes(pins));
+        } catch (IOException e) {
+            throw new UncheckedIOException("the watchdog has ended", e);
         }
         armed = true;
     }
@@ -98,7 +101,11 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
     @Override
     public void close() {
         if (!armed) {
-            process.destroyForcibly();
+            end();
         }
+    }
+
+    void end() {
+        process.destroyForcibly();
     }
 }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +34,7 @@ public final class ThisHost implements HostGateway {
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
 
     private final URI dockerHost;
+    private @Nullable PinWatchdogProcess watchdog;
 
     ThisHost(URI dockerHost) {
         this.dockerHost = dockerHost;
@@ -40,7 +42,12 @@ public final class ThisHost implements HostGateway {
 
     @Override
     public Watchdog startPinWatchdog() throws IOException {
-        return PinWatchdogProcess.start(dockerHost);
+        // That of a force which has failed still waits.
+        if (watchdog != null) {
+            watchdog.end();
+        }
+        watchdog = PinWatchdogProcess.start(dockerHost);
+        return watchdog;
     }
 
     @Override

@@ -109,7 +109,9 @@ final class Observer {
         String subject = call.subject();
         String node = world.memory().tasks().host(subject);
         return switch (call) {
-            case Call.Force _ -> "forces a new cluster, which restarts its tasks";
+            case Call.Force force ->
+                "forces a new cluster, which restarts its tasks"
+                        + (force.pins().isEmpty() ? "" : " and needs pins for " + Call.Tie.text(force.pins()));
             case Call.RestartEngine _ -> "restarts Docker";
             case Call.ReviveNetwork _ -> "stops its node and forces again";
             case Call.StartContainer _ -> "starts the container %.12s".formatted(subject);

@@ -38,8 +38,8 @@ public interface HostGateway {
     /** A process that outlives the agent. */
     interface Watchdog extends AutoCloseable {
 
-        /** Says that the force is sent now. */
-        void arm(List<Call.Tie> pins) throws IOException;
+        /** Says that the force is sent now. Throws if the process has ended. */
+        void arm(List<Call.Tie> pins);
 
         /** Ends it, unless it is armed. Then it ends by itself. */
         @Override

@@ -48,7 +48,6 @@ final class Decisions {
         before = seen;
         if (changed) {
             LOG.info("Swarm: {} ({})", seen.state(), seen.detail());
-            listener.stateChanged(seen);
         }
         round.plans().forEach((rule, plan) -> tell(rule, plan, round.world()));
         services.tell(round);

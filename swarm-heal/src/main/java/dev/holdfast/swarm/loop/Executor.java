@@ -14,7 +14,9 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rule;
 import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Votes;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.sense.JoinAccess;
@@ -25,6 +27,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -44,6 +47,8 @@ final class Executor {
     /** How long a force may take to show this node as leader. */
     private static final Duration VERIFY_WITHIN = Duration.ofSeconds(60);
 
+    private static final Duration WATCHDOG_RETRY = Duration.ofSeconds(30);
+
     private final Ports ports;
     private final Gate gate;
     private final CurrentWorld world;
@@ -60,10 +65,29 @@ final class Executor {
         this.journal = journal;
     }
 
-    /** Carries out what the gate has admitted. Blocks, for some minutes at most. {@return how it ended} */
-    History.Entry run(Rule rule, Plan.Act admitted) {
+    /** Carries out what the gate has admitted. Blocks, for some minutes at most. {@return how it ended; empty if it could not begin} */
+    Optional<History.Entry> run(Rule rule, Plan.Act admitted) {
+        HostGateway.Watchdog started = _ -> {};
+        try {
+            // It takes seconds, so it comes before the vote and the last look, which both expire.
+            started = pins(admitted).isEmpty() ? started : ports.host().startPinWatchdog();
+        } catch (IOException | RuntimeException e) {
+            if (admitted.reason() != Reason.ORDERED) {
+                Plan.Refuse refusal =
+                        new Plan.Refuse(Reason.NO_PIN_WATCHDOG, e.getMessage() + "; holdfast heal now does without it");
+                world.tell(new Observation.Voted(
+                        new Votes.Denial(refusal, ports.clock().moment().plus(WATCHDOG_RETRY))));
+                return Optional.empty();
+            }
+        }
+        try (HostGateway.Watchdog watchdog = started) {
+            return voting.around(admitted, () -> run(rule, admitted, watchdog));
+        }
+    }
+
+    private History.Entry run(Rule rule, Plan.Act admitted, HostGateway.Watchdog watchdog) {
         long id = ports.random().nextLong();
-        Plan plan = pins(admitted).isEmpty() ? prepare(rule, id, admitted) : prepareWithWatchdog(rule, id, admitted);
+        Plan plan = prepare(rule, id, admitted, watchdog);
         History.Entry entry = world.get()
                 .history()
                 .running()
@@ -89,28 +113,17 @@ final class Executor {
         return plan instanceof Plan.Act act && act.call() instanceof Call.Force force ? force.pins() : List.of();
     }
 
-    /** The watchdog takes seconds to start, so that comes before the last look. An operator's order does without one. */
-    private Plan prepareWithWatchdog(Rule rule, long id, Plan.Act admitted) {
-        try (HostGateway.Watchdog watchdog = ports.host().startPinWatchdog()) {
-            Plan plan = prepare(rule, id, admitted);
-            if (plan instanceof Plan.Act && !Thread.currentThread().isInterrupted()) {
-                watchdog.arm(pins(plan));
-            }
-            return plan;
-        } catch (IOException | RuntimeException e) {
-            return admitted.reason() == Reason.ORDERED
-                            && world.get().history().running().isEmpty()
-                    ? prepare(rule, id, admitted)
-                    : new Plan.Refuse(Reason.NO_PIN_WATCHDOG, e.toString());
-        }
-    }
-
-    private Plan prepare(Rule rule, long id, Plan.Act admitted) {
+    private Plan prepare(Rule rule, long id, Plan.Act admitted, HostGateway.Watchdog watchdog) {
         try {
             Plan plan = lastLook(rule, journal.begin(id, admitted));
-            return pins(admitted).isEmpty() && !pins(plan).isEmpty()
-                    ? new Plan.Refuse(Reason.STALE_EVIDENCE, "a service needs a pin now")
-                    : plan;
+            if (pins(plan).isEmpty() || Thread.currentThread().isInterrupted()) {
+                return plan;
+            }
+            if (pins(admitted).isEmpty()) {
+                return new Plan.Refuse(Reason.STALE_EVIDENCE, "a service needs a pin now");
+            }
+            watchdog.arm(pins(plan));
+            return plan;
         } catch (IOException e) {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
         } catch (RuntimeException e) {

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.loop;
 
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.rules.Rules;
@@ -16,9 +15,6 @@ public interface HealListener {
 
     /** A round has ended. */
     default void round(Round round) {}
-
-    /** The Swarm's state or the connection's fault has changed. Also called after the first poll. */
-    default void stateChanged(SwarmSnapshot snapshot) {}
 
     /** A rule's plan has changed its kind or reason. */
     default void decided(Rules rule, Plan plan) {}

@@ -48,7 +48,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
             // Beside other managers the force has failed, and the old quorum may have moved services since.
             boolean healed = seen.selfIsLeader() && seen.managers().size() == 1;
             clock.sleep((healed ? AGENT_GOES_FIRST : POLL).toNanos());
-            if (healed && pinMissing(pins, seen, forced)) {
+            if (healed && pinMissing(pins, seen)) {
                 return;
             }
         }
@@ -58,7 +58,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
         return SwarmClassifier.classify(swarm.observe(), clock.nanos());
     }
 
-    private boolean pinMissing(List<Call.Tie> pins, SwarmSnapshot seen, Moment forced) {
+    private boolean pinMissing(List<Call.Tie> pins, SwarmSnapshot seen) {
         if (!(services.services() instanceof ApiReply.Ok<List<SwarmService>>(var all))) {
             return false;
         }
@@ -77,20 +77,18 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
             return ownDone;
         }
         return services.tasks() instanceof ApiReply.Ok<List<SwarmTask>>(var tasks)
-                && pin(others.stream()
-                        .map(tie -> whereItRan(tie, tasks, seen, forced))
-                        .toList())
+                && pin(others.stream().map(tie -> whereItRan(tie, tasks, seen)).toList())
                 && ownDone;
     }
 
     /** A task of another host may have moved between the agent's last look and the loss of the leader. */
-    private static Call.Tie whereItRan(Call.Tie planned, List<SwarmTask> tasks, SwarmSnapshot seen, Moment forced) {
+    private static Call.Tie whereItRan(Call.Tie planned, List<SwarmTask> tasks, SwarmSnapshot seen) {
         return tasks.stream()
-                .filter(task -> task.serviceId().equals(planned.serviceId())
-                        && task.isRunning()
-                        && task.at().isBefore(forced.wall()))
+                .filter(task -> task.serviceId().equals(planned.serviceId()) && task.isRunning())
                 .findFirst()
                 .flatMap(task -> seen.node(task.nodeId()))
+                // Nothing has started since the force on a node that the leader has not heard.
+                .filter(node -> !node.isReady())
                 .map(node -> new Call.Tie(planned.serviceId(), planned.service(), node.hostname()))
                 .orElse(planned);
     }

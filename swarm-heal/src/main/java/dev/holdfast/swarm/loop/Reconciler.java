@@ -130,7 +130,7 @@ public final class Reconciler {
         slot = Map.entry(rule, act);
         ports.threads().start(() -> {
             try {
-                voting.around(act, () -> executor.run(rule, act)).ifPresent(listener::acted);
+                executor.run(rule, act).ifPresent(listener::acted);
             } finally {
                 slot = null;
                 wake.run();

@@ -13,7 +13,6 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.EngineReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -25,8 +24,10 @@ import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
@@ -242,7 +243,7 @@ class ReconcilerTest {
         });
         HealListener failing = new HealListener() {
             @Override
-            public void stateChanged(SwarmSnapshot snapshot) {
+            public void decided(Rules rule, Plan plan) {
                 throw new IllegalStateException("listener");
             }
         };
@@ -394,7 +395,7 @@ class ReconcilerTest {
         });
         rig.run(20).loseLeader().run(120);
         assertThat(rig.forced).isEmpty();
-        assertThat(journal()).contains(Reason.NO_PIN_WATCHDOG.label());
+        assertThat(rig.heard).contains("refuse no-pin-watchdog");
         rig.methods.put("startPinWatchdog", works);
         beforeTheEngineActs(() -> assertThat(rig.watched).containsExactly(new Call.Tie("db", "db", "host1")));
         assertThat(rig.run(60).forced).hasSize(1);

@@ -209,7 +209,7 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
 
     @Override
     public Watchdog startPinWatchdog() {
-        process.pass(1000);
+        process.pass(host.has(Fault.Kind.SLOW_DISK) ? 12_000 : 1000);
         return pins -> {
             AgentProcess own = new AgentProcess(host);
             EngineApi api = new EngineApi(own);

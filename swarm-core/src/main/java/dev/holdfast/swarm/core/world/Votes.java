@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ public record Votes(Promises promises, @Nullable Denial denial) {
         }
     }
 
-    /** Why the agents did not agree, and when to ask them again. */
+    /** Why a force could not begin, and when to try again: the agents did not agree, or its watchdog did not start. */
     public record Denial(Plan.Refuse why, Moment until) {}
 
     Votes after(Observation seen, World world) {
@@ -38,7 +39,10 @@ public record Votes(Promises promises, @Nullable Denial denial) {
             case Observation.Promised(Promises next) -> new Votes(next, denial);
             case Observation.Voted voted -> new Votes(promises, voted.denial());
             default ->
-                denial != null && (world.hasLeader() || world.settings().heal().mode() != HealMode.QUORUM)
+                denial != null
+                                && (world.hasLeader()
+                                        || (world.settings().heal().mode() != HealMode.QUORUM
+                                                && denial.why().reason() != Reason.NO_PIN_WATCHDOG))
                         ? new Votes(promises, null)
                         : this;
         };
