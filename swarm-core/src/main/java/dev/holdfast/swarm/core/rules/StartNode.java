@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
@@ -53,7 +54,10 @@ final class StartNode implements Rule {
         if (without.holds()) {
             return new Plan.Refuse(Reason.QUORUM_WITHOUT_US, without.text());
         }
-        return world.heard(SwarmSnapshot.MAX_AGE).stream()
+        // One that answers may have healed the Swarm while this agent was away. Its report needs time to arrive.
+Moment heard = world.timers().started().plus(SwarmSnapshot.MAX_AGE);
+if (world.engine().lastLeaderId().isEmpty() && world.now().isBefore(heard) && others.stream().anyMatch(manager -> mayVote(manager, world))) { return new Plan.Wait(Reason.GRACE, "the other agents may not be heard yet", heard); }
+return world.heard(SwarmSnapshot.MAX_AGE).stream()
                 .filter(AgentReport::seesLeader)
                 .filter(report -> world.isSameCluster(report)
                         || others.stream().map(Manager::id).anyMatch(report.nodeId()::equals))

@@ -97,6 +97,7 @@ class ReviveNetworkTest {
             UNKNOWN, has led,      0, nothing-to-do as-it-should-be
             UNKNOWN, data gone,    0, nothing-to-do on-purpose
             FAILURE, none,         1, start-node node-stopped
+            UNKNOWN, none,         1, wait grace
             FAILURE, none,         2, refuse quorum-without-us
             UNKNOWN, none,         2, refuse quorum-without-us
             UNKNOWN, no addresses, 0, refuse quorum-without-us
