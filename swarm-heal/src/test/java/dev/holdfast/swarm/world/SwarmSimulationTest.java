@@ -205,9 +205,13 @@ class SwarmSimulationTest {
     }
 
     /** An agent dies while its node is stopped, and another host heals before it is back. */
-@Test void anAgentHearsTheOthersBeforeItStartsItsNode() { assertThat(Worlds.harm(Scenarios.of(201356, false), GUARDED)).isNull(); }
+    @Test
+    void anAgentHearsTheOthersBeforeItStartsItsNode() {
+        assertThat(Worlds.harm(Scenarios.of(201356, false), GUARDED)).isNull();
+    }
 
-@Test void aWorldIsTheSameEachTime() {
+    @Test
+    void aWorldIsTheSameEachTime() {
         for (long seed = 1; seed <= 5; seed++) {
             Scenario scenario = Scenarios.of(seed, false);
             assertThat(Worlds.story(Scenario.parse(scenario.toString()), GUARDED))

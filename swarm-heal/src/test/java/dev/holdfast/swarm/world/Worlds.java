@@ -16,8 +16,8 @@ final class Worlds {
 
     private static final int PROGRESS_EVERY = 1000;
 
-/** A large world has thousands of smaller ones to try. */
-private static final Duration SHRINK_FOR = Duration.ofMinutes(1);
+    /** A large world has thousands of smaller ones to try. */
+    private static final Duration SHRINK_FOR = Duration.ofMinutes(1);
 
     final Map<Action, Integer> calls = new EnumMap<>(Action.class);
     final Map<Excuse, Integer> excuses = new EnumMap<>(Excuse.class);
@@ -67,7 +67,10 @@ private static final Duration SHRINK_FOR = Duration.ofMinutes(1);
     /** {@return the smallest world with the same harm, and its story} */
     static String explain(Scenario scenario, Agent.Starter agents) {
         Harm.Kind harm = harm(scenario, agents);
-        long end = System.nanoTime() + SHRINK_FOR.toNanos(); return story(Shrinker.shrink(scenario, smaller -> end - System.nanoTime() > 0 && harm(smaller, agents) == harm), agents);
+        long end = System.nanoTime() + SHRINK_FOR.toNanos();
+        return story(
+                Shrinker.shrink(scenario, smaller -> end - System.nanoTime() > 0 && harm(smaller, agents) == harm),
+                agents);
     }
 
     static String story(Scenario scenario, Agent.Starter agents) {

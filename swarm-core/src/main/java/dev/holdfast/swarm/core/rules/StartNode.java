@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.rules;
 
-import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
@@ -12,6 +11,7 @@ import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Need;
@@ -55,9 +55,13 @@ final class StartNode implements Rule {
             return new Plan.Refuse(Reason.QUORUM_WITHOUT_US, without.text());
         }
         // One that answers may have healed the Swarm while this agent was away. Its report needs time to arrive.
-Moment heard = world.timers().started().plus(SwarmSnapshot.MAX_AGE);
-if (world.engine().lastLeaderId().isEmpty() && world.now().isBefore(heard) && others.stream().anyMatch(manager -> mayVote(manager, world))) { return new Plan.Wait(Reason.GRACE, "the other agents may not be heard yet", heard); }
-return world.heard(SwarmSnapshot.MAX_AGE).stream()
+        Moment heard = world.timers().started().plus(SwarmSnapshot.MAX_AGE);
+        if (world.engine().lastLeaderId().isEmpty()
+                && world.now().isBefore(heard)
+                && others.stream().anyMatch(manager -> mayVote(manager, world))) {
+            return new Plan.Wait(Reason.GRACE, "the other agents may not be heard yet", heard);
+        }
+        return world.heard(SwarmSnapshot.MAX_AGE).stream()
                 .filter(AgentReport::seesLeader)
                 .filter(report -> world.isSameCluster(report)
                         || others.stream().map(Manager::id).anyMatch(report.nodeId()::equals))
