@@ -41,6 +41,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -388,7 +389,7 @@ class AgentTest {
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
         await().until(() -> read(ran).equals("\n"));
 
-        new ControlClient(folder.resolve("run"))
+        new ControlClient(folder.resolve("run"), Duration.ofSeconds(30))
                 .ask("heal-policy", new HealCommandHandler.Policy("guarded"), SwarmReport.class);
         engine.get().enter("VI_1", VrrpState.BACKUP, TransitionReason.MASTER_DOWN);
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
@@ -461,7 +462,7 @@ class AgentTest {
     }
 
     private JsonNode ask() throws ControlException {
-        return new ControlClient(folder.resolve("run")).ask("status", JsonNode.class);
+        return new ControlClient(folder.resolve("run"), Duration.ofSeconds(30)).ask("status", JsonNode.class);
     }
 
     private HttpResponse<String> get(String path) throws IOException, InterruptedException {

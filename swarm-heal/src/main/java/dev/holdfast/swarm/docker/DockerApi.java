@@ -130,7 +130,7 @@ record DockerApi(EngineClient client, Duration timeout) {
 
     /**
      * Reads the spec of a node or a service, changes it, and sends it back with its version: if somebody else has just
-     * changed it, this change fails.
+     * changed it, this change fails. A spec that stays the same is not sent.
      *
      * @param options more query parameters, each starting with {@code &}
      */

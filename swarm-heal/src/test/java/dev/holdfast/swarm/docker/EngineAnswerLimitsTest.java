@@ -152,7 +152,9 @@ class EngineAnswerLimitsTest {
             }
         });
         api.update("/nodes/n1", "", _ -> {});
-        assertThat(sent).hasValue(spec);
+        assertThat(sent).as("without a change").hasNullValue();
+        api.update("/nodes/n1", "", changed -> changed.withObject("/Labels").put("z", "1"));
+        assertThat(sent).hasValue(spec.replace("\"\"}", "\"1\"}"));
     }
 
     @ParameterizedTest
