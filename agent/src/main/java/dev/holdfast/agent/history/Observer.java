@@ -72,8 +72,7 @@ final class Observer {
             if (!entry.wasMade() || !entry.ended().isWithin(CALL_IS_NEWS, sight.now())) {
                 continue;
             }
-            String key = entry.action().label() + "/" + Long.toHexString(entry.id()) + "/"
-                    + entry.result().label();
+            String key = entry.action().label() + "/" + Long.toHexString(entry.id()) ;
             recent.add(key);
             if (!calls.contains(key)
                     && story.notes().stream()
