@@ -72,7 +72,7 @@ final class Observer {
             if (!entry.wasMade() || !entry.ended().isWithin(CALL_IS_NEWS, sight.now())) {
                 continue;
             }
-            String key = entry.action().label() + "/" + Long.toHexString(entry.id()) ;
+            String key = entry.action().label() + "/" + Long.toHexString(entry.id());
             recent.add(key);
             if (!calls.contains(key)
                     && story.notes().stream()

@@ -296,8 +296,8 @@ final class Troubles {
                             Kind.HOST_BACK,
                             key,
                             silent.equals(sight.members()) ? "" : self + " hears other hosts again",
-// An agent that starts knows no members until its channel is open.
-sight.members().isEmpty() ? A_WHILE : Duration.ZERO);
+                            // An agent that starts knows no members until its channel is open.
+                            sight.members().isEmpty() ? A_WHILE : Duration.ZERO);
                 }
                 yield sight.members().contains(subject)
                         ? over(Kind.HOST_BACK, key, subject + " is back", Duration.ZERO)

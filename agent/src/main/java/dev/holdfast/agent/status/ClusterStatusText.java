@@ -45,6 +45,10 @@ public final class ClusterStatusText {
                     ? ""
                     : PeersStatus.LACKS + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4);
         }
+        HostReport own = here.status();
+        if (all.others().isEmpty() && own != null && own.peers().configured() == 0) {
+            return "The other hosts are not shown: the channel between the agents is not open yet.\n";
+        }
         return all.others().isEmpty()
                 ? "No other host is known yet. To add one, run there: sudo holdfast join " + address(here) + "\n"
                 : "";
