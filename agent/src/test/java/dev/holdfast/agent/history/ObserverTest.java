@@ -43,7 +43,7 @@ class ObserverTest {
             a quiet day          | 600                                               |
             one that never ran   | 120 b restart                                     |
             a slow start         | 60 b, 60, 40 b restart, 60                        | host-lost host-back
-            a closed channel     | 20 b, 60, 20 b c, 10 restart closed, 90 b c       | host-lost host-back host-lost
+            a closed channel     | 20 b, 60, 20 c, 60, 20 b c, 10 restart closed, 90 b c | host-lost host-back host-lost host-back host-lost
             a force in a crash   | 10 force unsure restart, 10 force                 | forced
             a hiccup             | 5 b, 60                                           |
             a host               | 60 b, 5                                           | host-lost host-back
