@@ -15,6 +15,8 @@ public final class Causes {
         ALL,
         /** All, if the cause is about the whole Swarm. */
         WHOLE_SWARM,
+        /** All, if no other finding has the code of the cause. */
+        IF_ALONE,
         SAME_SUBJECT,
         /** Those that the same host has found. */
         SAME_HOST
@@ -25,11 +27,16 @@ public final class Causes {
             this(causes, reach, Set.of(effects));
         }
 
-        boolean links(Finding cause, Finding effect) {
+        boolean links(Finding cause, Finding effect, List<Finding> all) {
             return causes.contains(cause.code())
                     && switch (reach) {
                         case ALL -> true;
                         case WHOLE_SWARM -> cause.subject().equals(Finding.SWARM);
+                        case IF_ALONE ->
+                            all.stream()
+                                            .filter(each -> each.code() == cause.code())
+                                            .count()
+                                    == 1;
                         case SAME_SUBJECT -> cause.subject().equals(effect.subject());
                         case SAME_HOST -> cause.host().equals(effect.host());
                     };
@@ -47,8 +54,6 @@ public final class Causes {
             Code.SERVICES_NOT_WHOLE,
             Code.SERVICES_UNKNOWN,
             Code.SERVICE_UNREACHED,
-            Code.WAITS_FOR_HOST,
-            Code.NODE_PAUSED,
             Code.DATA_PINNED,
             Code.REPAIR_REFUSED);
 
@@ -63,9 +68,12 @@ public final class Causes {
             // The Swarm. The lost hosts come first in time, but one entry for each would hide what matters.
             new Row(SPLIT, Reach.WHOLE_SWARM, Code.HOST_SILENT, Code.DOCKER_DOWN, Code.SWARM_NO_LEADER),
             new Row(SPLIT, Reach.WHOLE_SWARM, Code.NODE_DOWN, Code.NETWORK_BROKEN, Code.TASK_FROZEN),
-            new Row(SPLIT, Reach.WHOLE_SWARM, Code.HEALING_BLOCKED),
+            new Row(SPLIT, Reach.WHOLE_SWARM, Code.HEALING_BLOCKED, Code.WAITS_FOR_HOST, Code.NODE_PAUSED),
             new Row(SPLIT, Reach.WHOLE_SWARM, LACK),
             new Row(Set.of(Code.TWO_LEADERS), Reach.ALL, Code.FORCED_BY_OTHERS, Code.CHANGES_MAY_BE_DROPPED),
+            new Row(Set.of(Code.WAITS_FOR_HOST), Reach.SAME_SUBJECT, Code.SERVICES_NOT_WHOLE),
+            new Row(Set.of(Code.NODE_DOWN), Reach.SAME_SUBJECT, Code.NODE_PAUSED),
+            new Row(Set.of(Code.NODE_DOWN), Reach.IF_ALONE, Code.WAITS_FOR_HOST),
             new Row(Set.of(Code.NODE_DOWN), Reach.ALL, LACK),
             new Row(HOST, Reach.ALL, Code.NO_MANAGER_MAY_FAIL, Code.SERVICES_UNKNOWN),
             // A force by hand. What it has cost comes first.
@@ -73,7 +81,6 @@ public final class Causes {
             new Row(Set.of(Code.FORCED_BY_OTHERS), Reach.ALL, Code.NO_MANAGER_MAY_FAIL),
             // Services.
             new Row(Set.of(Code.NETWORK_BROKEN), Reach.ALL, Code.SERVICE_UNREACHED, Code.REPAIR_REFUSED),
-            new Row(Set.of(Code.WAITS_FOR_HOST), Reach.SAME_SUBJECT, Code.SERVICES_NOT_WHOLE),
             new Row(Set.of(Code.SERVICES_NOT_WHOLE), Reach.SAME_SUBJECT, Code.SERVICE_UNREACHED),
             new Row(Set.of(Code.SERVICE_UNREACHED), Reach.ALL, Code.REPAIR_REFUSED),
             // Addresses.
@@ -128,7 +135,7 @@ public final class Causes {
         return Stream.concat(
                 TABLE.stream()
                         .filter(row -> row.effects().contains(effect.code()))
-                        .flatMap(row -> all.stream().filter(cause -> row.links(cause, effect))),
+                        .flatMap(row -> all.stream().filter(cause -> row.links(cause, effect, all))),
                 all.stream()
                         .takeWhile(other -> !other.equals(effect))
                         .filter(other -> other.code() == effect.code()

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.finding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,5 +24,21 @@ class CausesTest {
         assertThat(folded.getFirst().effects())
                 .hasSize(2)
                 .allMatch(each -> each.remedy().size() == remedies);
+    }
+
+    @Test
+    void withTwoNodesDownNothingStandsUnderTheWrongOne() {
+        List<Finding> folded = Causes.fold(List.of(
+                new Finding(Code.NODE_DOWN, "m2", "", ""),
+                new Finding(Code.NODE_DOWN, "m1", "", ""),
+                new Finding(Code.NODE_PAUSED, "m1", "", ""),
+                new Finding(Code.SERVICES_NOT_WHOLE, "db", "", ""),
+                new Finding(Code.WAITS_FOR_HOST, "db", "", "")));
+        assertThat(folded)
+                .map(fault -> fault.withItsEffects().map(Finding::key).toList())
+                .containsExactly(
+                        List.of("node-down/m2"),
+                        List.of("node-down/m1", "node-paused/m1"),
+                        List.of("waits-for-host/db", "services-not-whole/db"));
     }
 }
