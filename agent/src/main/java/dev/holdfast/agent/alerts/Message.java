@@ -28,9 +28,18 @@ record Message(String kind, Event.Level level, String key, String text, Instant 
         return "Holdfast on " + host;
     }
 
-    /** Chats show when a message arrived, so a late one names its own time. */
+    /**
+     * Chats show when a message arrived, so a late one names its own time. It only points to the remedy, which may be wrong by the time
+     * somebody reads it.
+     */
     String body(Instant now) {
-        return now.isBefore(at.plus(LATE)) ? text : text + " (at " + at.truncatedTo(ChronoUnit.SECONDS) + ")";
+        String when = now.isBefore(at.plus(LATE)) ? "" : " (at " + at.truncatedTo(ChronoUnit.SECONDS) + ")";
+        return text
+                + when
+                + switch (level) {
+                    case ERROR, WARNING -> ". For what to do, run holdfast status on " + host + ".";
+                    case INFO, OK -> "";
+                };
     }
 
     String line(Instant now) {

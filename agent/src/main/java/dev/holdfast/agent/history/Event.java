@@ -39,6 +39,8 @@ public record Event(Instant at, Kind kind, String key, String host, String text)
         ACTED(Level.INFO),
         SERVICES_DOWN(Level.ERROR),
         SERVICES_BACK(Level.OK),
+        /** A warning that only a person can end. */
+        TO_DO(Level.WARNING),
         ERROR(Level.ERROR),
         ERROR_OVER(Level.OK);
 

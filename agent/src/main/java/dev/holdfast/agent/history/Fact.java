@@ -1,6 +1,7 @@
 package dev.holdfast.agent.history;
 
 import dev.holdfast.agent.text.Printable;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Duration;
 
@@ -16,6 +17,12 @@ record Fact(Step step, Event.Kind kind, String key, String text, Duration age) {
 
     /** So does that of a host which hears no other. */
     static final String ALONE = "alone/";
+
+    /** And that of a service which waits for the host with its data. */
+    static final String WAITS = Code.WAITS_FOR_HOST.label() + "/";
+
+    /** The key of an outage of services. */
+    static final String SERVICES = "services";
 
     private static final int MAX_TEXT = 400;
     private static final int MAX_KEY = 300;

@@ -34,6 +34,9 @@ final class Story {
     /** For each host, by key, the troubles that it sees: the note that told of each first. */
     private final Map<String, Map<String, Note>> open = new TreeMap<>();
 
+    /** For a service that waits for its host, the outage during which it began to. */
+    private final Map<Note, Note> outages = new HashMap<>();
+
     private Story(List<Note> notes) {
         this.notes = notes;
     }
@@ -102,6 +105,10 @@ final class Story {
     private String begin(Note note) {
         Note first = seenNear(note).findFirst().orElse(note);
         open.computeIfAbsent(note.host(), _ -> new TreeMap<>()).put(note.fact().key(), first);
+        Note outage = openOn(note.host()).get(Fact.SERVICES);
+        if (outage != null && first.equals(note) && note.fact().key().startsWith(Fact.WAITS)) {
+            outages.put(note, outage);
+        }
         return first.equals(note) ? note.fact().text() : "";
     }
 
@@ -117,14 +124,17 @@ final class Story {
             open.keySet().removeIf(host -> fact.key().equals(Fact.HOST + host));
             return "";
         }
-        Duration lasted = Duration.between(at(first), at(note));
+        Note since = outages.getOrDefault(first, first);
+        Duration lasted = Duration.between(at(since), at(note));
         // No figure is better than one from a wrong clock.
         if (lasted.isNegative()
-                || Math.abs(note.position() - first.position() - lasted.toMillis()) > CLOCKS_AGREE_MILLIS) {
+                || Math.abs(note.position() - since.position() - lasted.toMillis()) > CLOCKS_AGREE_MILLIS) {
             return fact.text();
         }
         return fact.text()
-                + (fact.kind() == Event.Kind.SERVICES_BACK ? "; clients waited up to " : ", after ")
+                + (fact.kind() == Event.Kind.SERVICES_BACK || fact.key().startsWith(Fact.WAITS)
+                        ? "; clients waited up to "
+                        : ", after ")
                 + span(lasted);
     }
 

@@ -36,7 +36,6 @@ import java.util.Set;
 /** Which of the things that a host sees belong in the history, in which words, and how long they must last first. Pure. */
 final class Troubles {
     private static final String QUORUM = "quorum";
-    private static final String SERVICES = "services";
 
     /** Until the next look. */
     private static final Duration BRIEFLY = Duration.ofSeconds(4);
@@ -183,7 +182,7 @@ final class Troubles {
         // The force has its own line.
         force.filter(entry -> !entry.call().tasks().isEmpty())
                 .ifPresent(entry ->
-                        see(Kind.SERVICES_DOWN, SERVICES, "", sight.now().since(entry.begun()), Duration.ZERO));
+                        see(Kind.SERVICES_DOWN, Fact.SERVICES, "", sight.now().since(entry.begun()), Duration.ZERO));
     }
 
     private static boolean answers(Witness witness, World world) {
@@ -209,7 +208,7 @@ final class Troubles {
         if (!news.isEmpty()) {
             see(
                     Kind.SERVICES_DOWN,
-                    SERVICES,
+                    Fact.SERVICES,
                     "services have lost tasks: " + Excerpt.join(", ", news),
                     age,
                     Duration.ZERO);
@@ -217,14 +216,13 @@ final class Troubles {
     }
 
     private boolean hasOwnError(String service) {
-        return waitsForHost(service)
+        return finds(Code.WAITS_FOR_HOST, service)
                 || FROM_LEADER.stream().anyMatch(code -> open.containsKey(code.label() + "/" + service));
     }
 
-    private boolean waitsForHost(String service) {
+    private boolean finds(Code code, String service) {
         return sight.findings().stream()
-                .anyMatch(found ->
-                        found.code() == Code.WAITS_FOR_HOST && found.subject().equals(service));
+                .anyMatch(found -> found.code() == code && found.subject().equals(service));
     }
 
     private void refusal(Plan plan) {
@@ -256,6 +254,7 @@ final class Troubles {
         Kind kind = switch (code) {
             case FORCED_BY_OTHERS, QUORUM_OVERRULED -> Kind.FORCED;
             case REPAIR_REFUSED -> Kind.REFUSED;
+            case RESTART_PENDING, HEALING_BLOCKED -> Kind.TO_DO;
             default -> code.severity() == Code.Severity.ERROR ? Kind.ERROR : null;
         };
         if (kind == null || (hasOtherLine(found) && !open.containsKey(found.key()))) {
@@ -264,22 +263,26 @@ final class Troubles {
         String text = code == Code.SWARM_NO_LEADER
                 ? self + " has no contact with a leader of the Swarm"
                 : Layout.sentence(found);
-        boolean mayPass = FROM_LEADER.contains(code)
-                || code == Code.SWARM_NO_LEADER
-                || found.host().isEmpty();
-        see(
-                kind,
-                found.key(),
-                text + " [" + code.label() + "]",
-                Duration.ZERO,
-                mayPass ? LONG : code == Code.DOCKER_DOWN ? A_WHILE : BRIEFLY);
+        // Swarm is slow to call a node down. If the history has the outage already, the wait counts from that.
+        Duration age = code == Code.WAITS_FOR_HOST && !open.containsKey(Fact.SERVICES)
+                ? sinceLoss().orElse(Duration.ZERO)
+                : Duration.ZERO;
+        see(kind, found.key(), text + " [" + code.label() + "]", age, hold(found));
+    }
+
+    private static Duration hold(Finding found) {
+        return switch (found.code()) {
+            case DOCKER_DOWN, WAITS_FOR_HOST -> A_WHILE;
+            case SWARM_NO_LEADER, RESTART_PENDING, HEALING_BLOCKED -> LONG;
+            default -> FROM_LEADER.contains(found.code()) || found.host().isEmpty() ? LONG : BRIEFLY;
+        };
     }
 
     private boolean hasOtherLine(Finding found) {
         return switch (found.code()) {
             case SWARM_NO_LEADER -> open.containsKey(QUORUM);
             case NODE_DOWN -> !silent.isEmpty() || sight.anotherReports(SwarmState.DOCKER_DOWN);
-            case SERVICES_NOT_WHOLE -> waitsForHost(found.subject());
+            case SERVICES_NOT_WHOLE -> finds(Code.WAITS_FOR_HOST, found.subject());
             default -> false;
         };
     }
@@ -315,8 +318,10 @@ final class Troubles {
                                 Duration.ZERO);
             }
             case SERVICES_DOWN -> sight.isBlind() ? Optional.empty() : servicesBack();
+            case TO_DO -> sight.isBlind() ? Optional.empty() : over(Kind.TO_DO, key, "", LONG);
             case ERROR ->
-                sight.isBlind() && FROM_LEADER.contains(Code.of(label))
+                (sight.isBlind() && FROM_LEADER.contains(Code.of(label)))
+                                || (key.startsWith(Fact.WAITS) && finds(Code.SERVICES_NOT_WHOLE, subject))
                         ? Optional.empty()
                         : over(
                                 Kind.ERROR_OVER,
@@ -334,7 +339,7 @@ final class Troubles {
                 .orElse(null);
         if (health == null) {
             // This host is no manager any more.
-            return over(Kind.SERVICES_BACK, SERVICES, "", LONG);
+            return over(Kind.SERVICES_BACK, Fact.SERVICES, "", LONG);
         }
         List<String> lacking = health.faults().stream()
                 .map(CheckResult::service)
@@ -350,7 +355,7 @@ final class Troubles {
         }
         return over(
                 Kind.SERVICES_BACK,
-                SERVICES,
+                Fact.SERVICES,
                 lacking.isEmpty()
                         ? "all services run again"
                         : "all services but " + Excerpt.join(", ", lacking) + " run again",

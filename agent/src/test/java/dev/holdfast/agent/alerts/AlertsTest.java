@@ -83,7 +83,7 @@ class AlertsTest {
 
     /** Its time is so far ahead that it is never late. */
     private static Message message(String text) {
-        return new Message("host-lost", Event.Level.ERROR, "b", text, Instant.parse("2999-01-01T00:00:00Z"), "a");
+        return new Message("host-back", Event.Level.OK, "b", text, Instant.parse("2999-01-01T00:00:00Z"), "a");
     }
 
     private Outbox outbox(int capacity, Duration pause, Duration maxAge) {
@@ -94,7 +94,7 @@ class AlertsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            JSON  | {"kind":"host-lost","level":"error","key":"b","text":"<!here> é?","at":"2999-01-01T00:00:00Z","host":"a"}
+            JSON  | {"kind":"host-back","level":"ok","key":"b","text":"<!here> é?","at":"2999-01-01T00:00:00Z","host":"a"}
             SLACK | {"text":"Holdfast on a: &lt;!here&gt; é?"}
             NTFY  | <!here> é?
             """)
@@ -105,6 +105,12 @@ class AlertsTest {
         assertThat(request.body()).isEqualTo(body);
         assertThat(request.target()).isEqualTo("/hush?a=%2F");
         assertThat(request.headers().getFirst("Authorization")).isEqualTo("Basic bWU6cEBzcw==");
+    }
+
+    @Test
+    void badNewsSaysWhereTheRemedyIs() {
+        assertThat(new Message("error", Event.Level.ERROR, "b", "x", Instant.EPOCH, "a").body(Instant.EPOCH))
+                .isEqualTo("x. For what to do, run holdfast status on a.");
     }
 
     @Test
@@ -169,7 +175,7 @@ class AlertsTest {
                         message("~!$(id)"),
                         LONG))
                 .isEmpty();
-        assertThat(out).hasContent("Holdfast on a: ~!$(id)\nhost-lost error ~!$(id)");
+        assertThat(out).hasContent("Holdfast on a: ~!$(id)\nhost-back ok ~!$(id)");
     }
 
     @Test

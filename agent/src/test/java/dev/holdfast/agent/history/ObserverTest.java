@@ -18,7 +18,9 @@ import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -51,6 +54,7 @@ class ObserverTest {
             only one returns     | 60 b c, 60 c                                      | host-lost host-lost host-back
             its node is no news  | 120 b node-down, 20 node-down, 60                 | host-lost host-back
             a warning            | 600 data-not-pinned                               |
+            left to a person     | 60 restart-pending, 90 leaderless, 60 restart-pending | to-do quorum-lost quorum-back
             a deployment         | 30 services-not-whole, 60                         |
             an error that flaps  | 10 task-frozen, 10, 10 task-frozen, 60            | error error-over
             a restart            | 60 b task-frozen, 60 b restart, 60 b task-frozen  | host-lost error
@@ -58,6 +62,7 @@ class ObserverTest {
             an election          | 5 leaderless, 60                                  |
             a refusal            | 90 leaderless swarm-no-leader refuses, 60         | quorum-lost refused quorum-back
             unknown is not over  | 60 waits-for-host, 90 leaderless                  | error quorum-lost
+            not running yet      | 60 waits-for-host, 30 services-not-whole          | error
             a force, told once   | 30 leaderless, 5 force, 60 restart                | quorum-lost quorum-back forced
             a force by hand      | 60 forced-by-others, 120                          | forced
             """)
@@ -77,6 +82,19 @@ class ObserverTest {
                         .map(event -> event.kind().label())
                         .collect(Collectors.joining(" ")))
                 .isEqualTo(Objects.toString(kinds, ""));
+    }
+
+    @Test
+    void theClientsOfAServiceThatWaitsForItsHostHaveWaitedSinceTheOutageBegan() {
+        look(List.of());
+        notebook.write(
+                "a",
+                List.of(new Fact(
+                        Fact.Step.BEGINS, Event.Kind.SERVICES_DOWN, "services", "down", Duration.ofMinutes(10))));
+        Collections.nCopies(6, List.of("waits-for-host")).forEach(this::look);
+        Collections.nCopies(6, List.<String>of()).forEach(this::look);
+
+        assertThat(notebook.story().events().getLast().text()).contains("clients waited up to 10 min 35 s");
     }
 
     private void look(List<String> wrong) {
