@@ -70,8 +70,10 @@ final class InterfaceCheck {
                 .filter(address -> !virtual.contains(address.address()))
                 .filter(address -> address.networkContains(vip.address()))
                 .toList();
+        // Such an address has no network: it is routed to the host, as a cloud's floating address is.
+        boolean single = vip.prefixLength() == vip.address().family().addressBytes() * 8;
         if (sameSubnet.isEmpty()) {
-            return vip.address().isLinkLocal()
+            return single || vip.address().isLinkLocal()
                     ? Optional.empty()
                     : Optional.of(new Finding(
                             Code.NO_ADDRESS_IN_PREFIX,
@@ -79,8 +81,7 @@ final class InterfaceCheck {
                             spec.name() + ": " + card.name() + " has no address of its own in the network of " + vip,
                             "ip address add ADDRESS/" + vip.prefixLength() + " dev " + card.name()));
         }
-        boolean fits = vip.prefixLength() == vip.address().family().addressBytes() * 8
-                || sameSubnet.stream().anyMatch(address -> address.prefixLength() == vip.prefixLength());
+        boolean fits = single || sameSubnet.stream().anyMatch(address -> address.prefixLength() == vip.prefixLength());
         if (fits) {
             return Optional.empty();
         }

@@ -65,6 +65,15 @@ class DoctorChecksTest {
     }
 
     @Test
+    void aFloatingAddressNeedsNoNetworkOnTheInterface() {
+        InstanceSpec spec = InstanceSpec.builder("VI_1", "eth0", 51)
+                .addresses(List.of(VipAddress.parse("203.0.113.10/32")))
+                .build();
+        InterfaceInfo card = new InterfaceInfo(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.60/24")));
+        assertThat(InterfaceCheck.card(spec, List.of(card), Set.of(), SETTING)).isEmpty();
+    }
+
+    @Test
     void anInterfaceThatIsAPortOfABridge() {
         assertThat(InterfaceCheck.port(SPEC, _ -> Optional.empty(), SETTING)).isEmpty();
         List<Finding> port =
