@@ -41,6 +41,7 @@ public record Event(Instant at, Kind kind, String key, String host, String text)
         SERVICES_BACK(Level.OK),
         /** A warning that only a person can end. */
         TO_DO(Level.WARNING),
+        DONE(Level.OK),
         ERROR(Level.ERROR),
         ERROR_OVER(Level.OK);
 

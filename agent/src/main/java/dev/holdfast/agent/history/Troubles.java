@@ -254,10 +254,12 @@ final class Troubles {
         Kind kind = switch (code) {
             case FORCED_BY_OTHERS, QUORUM_OVERRULED -> Kind.FORCED;
             case REPAIR_REFUSED -> Kind.REFUSED;
-            case RESTART_PENDING, HEALING_BLOCKED -> Kind.TO_DO;
+            case RESTART_PENDING, HEALING_BLOCKED, HOOK_FAILED -> Kind.TO_DO;
             default -> code.severity() == Code.Severity.ERROR ? Kind.ERROR : null;
         };
-        if (kind == null || (hasOtherLine(found) && !open.containsKey(found.key()))) {
+        // The hosts share their settings, so they tend to have the same thing to do.
+        String key = kind == Kind.TO_DO ? code.label() + "/" + found.subject() : found.key();
+        if (kind == null || (hasOtherLine(found) && !open.containsKey(key))) {
             return;
         }
         String text = code == Code.SWARM_NO_LEADER
@@ -267,7 +269,7 @@ final class Troubles {
         Duration age = code == Code.WAITS_FOR_HOST && !open.containsKey(Fact.SERVICES)
                 ? sinceLoss().orElse(Duration.ZERO)
                 : Duration.ZERO;
-        see(kind, found.key(), text + " [" + code.label() + "]", age, hold(found));
+        see(kind, key, text + " [" + code.label() + "]", age, hold(found));
     }
 
     private static Duration hold(Finding found) {
@@ -280,7 +282,7 @@ final class Troubles {
 
     private boolean hasOtherLine(Finding found) {
         return switch (found.code()) {
-            case SWARM_NO_LEADER -> open.containsKey(QUORUM);
+            case SWARM_NO_LEADER, HEALING_BLOCKED -> open.containsKey(QUORUM);
             case NODE_DOWN -> !silent.isEmpty() || sight.anotherReports(SwarmState.DOCKER_DOWN);
             case SERVICES_NOT_WHOLE -> finds(Code.WAITS_FOR_HOST, found.subject());
             default -> false;
@@ -318,7 +320,10 @@ final class Troubles {
                                 Duration.ZERO);
             }
             case SERVICES_DOWN -> sight.isBlind() ? Optional.empty() : servicesBack();
-            case TO_DO -> sight.isBlind() ? Optional.empty() : over(Kind.TO_DO, key, "", LONG);
+            case TO_DO ->
+                sight.isBlind()
+                        ? Optional.empty()
+                        : over(Kind.DONE, key, "the warning " + label + " is over (" + subject + ")", LONG);
             case ERROR ->
                 (sight.isBlind() && FROM_LEADER.contains(Code.of(label)))
                                 || (key.startsWith(Fact.WAITS) && finds(Code.SERVICES_NOT_WHOLE, subject))

@@ -55,6 +55,8 @@ class ObserverTest {
             its node is no news  | 120 b node-down, 20 node-down, 60                 | host-lost host-back
             a warning            | 600 data-not-pinned                               |
             left to a person     | 60 restart-pending, 90 leaderless, 60 restart-pending | to-do quorum-lost quorum-back
+            a hook               | 20 hook-failed, 60                                | to-do done
+            the refusal says it  | 90 leaderless healing-blocked refuses             | quorum-lost refused
             a deployment         | 30 services-not-whole, 60                         |
             an error that flaps  | 10 task-frozen, 10, 10 task-frozen, 60            | error error-over
             a restart            | 60 b task-frozen, 60 b restart, 60 b task-frozen  | host-lost error
