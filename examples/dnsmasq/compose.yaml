@@ -6,7 +6,8 @@ services:
   dns:
     build: .
     image: example-dnsmasq
-    command: [dnsmasq, --keep-in-foreground, --log-facility=-, --log-queries, "--host-record=nas.home.arpa,10.0.0.20"]
+    # Alpine's own file would let it answer only Docker's bridge network.
+    command: [dnsmasq, --conf-file=/dev/null, --keep-in-foreground, --log-facility=-, --log-queries, "--host-record=nas.home.arpa,10.0.0.20"]
     labels:
       holdfast.address: ${ADDRESS:?the allowed address}
     ports: ["53:53/udp", "53:53/tcp"]
