@@ -83,6 +83,7 @@ public final class ForceFindings {
                         List.of(
                                 "sudo holdfast handover   # if this host holds the address",
                                 "sudo systemctl restart docker   # stops this host's tasks once more",
+                                "sudo holdfast reload   # it may have the address again",
                                 "sudo holdfast test")));
     }
 
