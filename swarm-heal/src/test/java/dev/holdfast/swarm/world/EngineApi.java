@@ -26,6 +26,7 @@ import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.docker.TaskTimes;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.loop.PinWatchdog;
 import dev.holdfast.swarm.world.CallJudge.Change;
@@ -283,7 +284,7 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     @Override
     public ApiReply<List<SwarmTask>> tasks() {
         return led(
-                store -> store.tasks().stream().map(task -> task(task, store)).toList());
+                store -> TaskTimes.inOrder(store.tasks().reversed(), Store.Task::created, task -> task(task, store)));
     }
 
     private SwarmTask task(Store.Task t, Store store) {
