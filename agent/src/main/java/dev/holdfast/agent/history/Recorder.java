@@ -49,8 +49,8 @@ public final class Recorder implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** A host that starts writes nothing until it has another host's notes and clock, or for so long. */
-    private static final Duration CATCH_UP = Duration.ofSeconds(8);
+    /** A host that starts writes nothing until it has another host's notes and clock, or for so long. A slow one connects after 15 s. */
+    private static final Duration CATCH_UP = Duration.ofSeconds(30);
 
     private static final Duration RECENT_BOOT = Duration.ofMinutes(5);
     private static final int MAX_MOVES = 1_024;
