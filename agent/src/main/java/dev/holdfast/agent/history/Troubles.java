@@ -26,12 +26,14 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Which of the things that a host sees belong in the history, in which words, and how long they must last first. Pure. */
 final class Troubles {
@@ -49,7 +51,10 @@ final class Troubles {
     /** Tasks that are missing later are not put down to a lost host. */
     private static final Duration BLAME = Duration.ofMinutes(5);
 
-    private static final int MAX_ERRORS = 20;
+    /** Each service can cause one of these. */
+    private static final Set<Kind> LIMITED = EnumSet.of(Kind.ERROR, Kind.TO_DO);
+
+    private static final int MAX_OF_A_KIND = 20;
 
     /** Only a leader shows these, and they come and go with ordinary changes. */
     private static final Set<Code> FROM_LEADER = EnumSet.of(
@@ -82,13 +87,13 @@ final class Troubles {
         now.hosts();
         sight.round().ifPresent(now::swarm);
         sight.findings().forEach(now::finding);
-        long room = MAX_ERRORS
-                - open.values().stream()
-                        .filter(note -> note.fact().kind() == Kind.ERROR)
-                        .count();
+        Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+        open.values().forEach(note -> counts.merge(note.fact().kind(), 1, Integer::sum));
         List<Change> changes = new ArrayList<>();
         for (Change change : now.seen.values()) {
-            if (!open.containsKey(change.fact().key()) && (change.fact().kind() != Kind.ERROR || room-- > 0)) {
+            Kind kind = change.fact().kind();
+            if (!open.containsKey(change.fact().key())
+                    && (!LIMITED.contains(kind) || counts.merge(kind, 1, Integer::sum) <= MAX_OF_A_KIND)) {
                 changes.add(change);
             }
         }
@@ -155,18 +160,24 @@ final class Troubles {
                         .filter(entry -> entry.result() != Result.FAILURE
                                 && entry.ended().isWithin(BRIEFLY.multipliedBy(2), sight.now())));
         if (poll != null && world.engine().is(SwarmState.NO_LEADER) && sight.isBlind()) {
-            see(
-                    Kind.QUORUM_LOST,
-                    QUORUM,
-                    "the Swarm has lost its quorum, as far as " + self + " can see",
-                    sight.now().since(poll.since()),
-                    force.isPresent() ? Duration.ZERO : BRIEFLY);
+            // A host that returns has an old view, until it hears the one that has healed.
+            boolean heardAll =
+                    silent.stream().allMatch(host -> sight.silence(host).isPresent());
+            Duration hold = force.isPresent() ? Duration.ZERO : heardAll ? BRIEFLY : A_WHILE;
+            // Docker takes up to 45 s to notice the loss of a host.
+            Duration noticed = sight.now().since(poll.since());
+            Duration age = losses().filter(time ->
+                            time.compareTo(noticed) > 0 && time.minus(noticed).toMinutes() < 1)
+                    .min(Comparator.naturalOrder())
+                    .orElse(noticed);
+            see(Kind.QUORUM_LOST, QUORUM, "the Swarm has lost its quorum, as far as " + self + " can see", age, hold);
             refusal(round.plan(Rules.FORCE));
             // A host that is cut off would miss all that runs elsewhere.
             if (world.settings().heal().askedWitnesses().stream().allMatch(witness -> answers(witness, world))) {
                 lack(
                         Outage.of(world, world.engine().leaderSeen()).missing(),
-                        sinceLoss().orElse(sight.now().since(world.engine().leaderSeen())));
+                        sinceLoss().orElse(sight.now().since(world.engine().leaderSeen())),
+                        hold);
             }
         } else if (!silent.isEmpty() && !world.nodes().stream().allMatch(SwarmNode::isReady)) {
             sinceLoss()
@@ -177,7 +188,8 @@ final class Troubles {
                                                     fault.countsTasks() && fault.state() == CheckResult.State.FAILED)
                                             .map(CheckResult::service)
                                             .toList(),
-                                    age)));
+                                    age,
+                                    Duration.ZERO)));
         }
         // The force has its own line.
         force.filter(entry -> !entry.call().tasks().isEmpty())
@@ -191,27 +203,25 @@ final class Troubles {
                 .isPresent();
     }
 
-    /** A host dies up to a second after its last report. */
     private Optional<Duration> sinceLoss() {
+        return losses().max(Comparator.naturalOrder());
+    }
+
+    /** {@return how long ago each host was lost, if lately} It dies up to a second after its last report. */
+    private Stream<Duration> losses() {
         return silent.stream()
                 .flatMap(host -> sight.silence(host).stream())
                 .filter(time -> time.compareTo(BLAME) < 0)
-                .max(Comparator.naturalOrder())
                 .map(time -> time.minusSeconds(1));
     }
 
-    private void lack(List<String> services, Duration age) {
+    private void lack(List<String> services, Duration age, Duration hold) {
         List<String> news = services.stream()
                 .distinct()
                 .filter(service -> !hasOwnError(service))
                 .toList();
         if (!news.isEmpty()) {
-            see(
-                    Kind.SERVICES_DOWN,
-                    Fact.SERVICES,
-                    "services have lost tasks: " + Excerpt.join(", ", news),
-                    age,
-                    Duration.ZERO);
+            see(Kind.SERVICES_DOWN, Fact.SERVICES, "services have lost tasks: " + Excerpt.join(", ", news), age, hold);
         }
     }
 
@@ -254,7 +264,7 @@ final class Troubles {
         Kind kind = switch (code) {
             case FORCED_BY_OTHERS, QUORUM_OVERRULED -> Kind.FORCED;
             case REPAIR_REFUSED -> Kind.REFUSED;
-            case RESTART_PENDING, HEALING_BLOCKED, HOOK_FAILED -> Kind.TO_DO;
+            case RESTART_PENDING, HEALING_BLOCKED, HOOK_FAILED, PORT_NOT_AT_VIP -> Kind.TO_DO;
             default -> code.severity() == Code.Severity.ERROR ? Kind.ERROR : null;
         };
         // The hosts share their settings, so they tend to have the same thing to do.
@@ -275,7 +285,7 @@ final class Troubles {
     private static Duration hold(Finding found) {
         return switch (found.code()) {
             case DOCKER_DOWN, WAITS_FOR_HOST -> A_WHILE;
-            case SWARM_NO_LEADER, RESTART_PENDING, HEALING_BLOCKED -> LONG;
+            case SWARM_NO_LEADER, RESTART_PENDING, HEALING_BLOCKED, PORT_NOT_AT_VIP -> LONG;
             default -> FROM_LEADER.contains(found.code()) || found.host().isEmpty() ? LONG : BRIEFLY;
         };
     }
@@ -331,7 +341,9 @@ final class Troubles {
                         : over(
                                 Kind.ERROR_OVER,
                                 key,
-                                "the error " + label + " is over (" + subject.replace("@", " on ") + ")",
+                                key.startsWith(Fact.WAITS)
+                                        ? "the service " + subject + " no longer waits for its host"
+                                        : "the error " + label + " is over (" + subject.replace("@", " on ") + ")",
                                 A_WHILE);
             default -> over(began.kind(), key, "", LONG);
         };

@@ -57,6 +57,8 @@ class ObserverTest {
             left to a person     | 60 restart-pending, 90 leaderless, 60 restart-pending | to-do quorum-lost quorum-back
             a hook               | 20 hook-failed, 60                                | to-do done
             the refusal says it  | 90 leaderless healing-blocked refuses             | quorum-lost refused
+            a port left behind   | 60 port-not-at-vip, 60                            | to-do done
+            back after a heal    | 20 b, 60, 20 restart leaderless b, 60             | host-lost host-back
             a deployment         | 30 services-not-whole, 60                         |
             an error that flaps  | 10 task-frozen, 10, 10 task-frozen, 60            | error error-over
             a restart            | 60 b task-frozen, 60 b restart, 60 b task-frozen  | host-lost error
