@@ -167,8 +167,14 @@ class AdvertisementFuzzTest {
         long alone = InternetChecksum.sum(ByteBuffer.wrap(expected), 0, expected.length);
         boolean summedAlone = said.version() == VrrpVersion.V3 && InternetChecksum.fold(alone) == 0xFFFF;
         if (plain && !summedAlone && !reader.hasTrailer()) {
+            // An old keepalived sums a unicast advert as if it went to the group.
+            boolean unicast = destination.family() == IpFamily.IPV4
+                    && !destination.toInetAddress().isMulticastAddress();
+            byte[] old = new byte[again.length];
+            AdvertisementWriter.encode(
+                    said, source, unicast ? Advertisement.GROUP_IPV4 : destination, ByteBuffer.wrap(old));
             // All ones and all zeros are the same checksum.
-            assertThat(checksum(again) % 0xFFFF).isEqualTo(checksum(expected) % 0xFFFF);
+            assertThat(checksum(expected) % 0xFFFF).isIn(checksum(again) % 0xFFFF, checksum(old) % 0xFFFF);
         }
 
         AdvertisementReader rereader = new AdvertisementReader();
