@@ -20,7 +20,9 @@ import java.util.UUID;
 
 /** Talks to one member for {@code holdfast join}. TLS proves that both sides have the secret; it is never sent. */
 public final class JoinClient implements AutoCloseable {
-    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+    /** On a slow host, the first handshake loads so much code that the member gives up on it. This leaves time for the next ones. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
     private static final Duration POLL = Duration.ofMillis(20);
 
     /** An agent that was just started may not listen yet. */
