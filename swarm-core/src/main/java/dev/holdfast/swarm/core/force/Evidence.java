@@ -99,7 +99,8 @@ public final class Evidence {
                 .toList();
     }
 
-    private static List<Question.AskWitness> witnesses(World world) {
+    /** {@return the questions that show whether this host is cut off} */
+    public static List<Question.AskWitness> witnesses(World world) {
         return world.settings().heal().askedWitnesses().stream()
                 .map(Question.AskWitness::new)
                 .toList();

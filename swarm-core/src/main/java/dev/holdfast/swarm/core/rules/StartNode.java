@@ -5,6 +5,8 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.force.Evidence;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
@@ -50,6 +52,12 @@ final class StartNode implements Rule {
         if (others.isEmpty()) {
             return new Plan.Refuse(Reason.MANAGERS_UNKNOWN, "the node stays stopped");
         }
+        for (Question.AskWitness witness : witnesses(world)) {
+            Witness.Answer answer = world.answer(witness).orElseThrow();
+            if (answer.outcome() == Witness.Outcome.SILENT) {
+                return new Plan.Refuse(Reason.WITNESS_SILENT, answer.detail());
+            }
+        }
         Quorum without = Quorum.of(others, manager -> mayVote(manager, world)).plus(false);
         if (without.holds()) {
             return new Plan.Refuse(Reason.QUORUM_WITHOUT_US, without.text());
@@ -79,7 +87,17 @@ final class StartNode implements Rule {
         List<Need> needs = new ArrayList<>(List.of(new Need(new Question.LogEnd(), EVERY)));
         Manager.endpoints(revival.others())
                 .forEach(endpoint -> needs.add(new Need(new Question.Connect(endpoint), EVERY)));
+        witnesses(world).forEach(witness -> needs.add(new Need(witness, EVERY)));
         return List.copyOf(needs);
+    }
+
+    /** The others may have a quorum again, which a host that is cut off can't see. An operator's order has accepted that. */
+    private static List<Question.AskWitness> witnesses(World world) {
+        boolean ordered = world.history()
+                .last(Action.FORCE)
+                .filter(force -> force.act().reason() == Reason.ORDERED)
+                .isPresent();
+        return ordered ? List.of() : Evidence.witnesses(world);
     }
 
     private static boolean mayVote(Manager manager, World world) {

@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
@@ -72,6 +73,9 @@ final class ForcedHost {
     Result result = Result.SUCCESS;
     boolean helps = true;
 
+    Witness.Outcome witness = Witness.Outcome.ANSWERED;
+    Reason forcedFor = Reason.QUORUM_LOST;
+
     ForcedHost() {
         this(HealConfig.RESTART_BY_SYSTEMD);
     }
@@ -86,6 +90,7 @@ final class ForcedHost {
             case Question.LogEnd _ -> logEnd;
             case Question.LivingNodes _ -> living;
             case Question.Connect _ -> false;
+            case Question.AskWitness(Witness asked) -> new Witness.Answer(asked, witness, "");
             case Question.Networks _ ->
                 new ApiReply.Ok<>(new Overlay(
                         gossip.isEmpty() ? Set.of() : peers,
@@ -138,7 +143,7 @@ final class ForcedHost {
 
     ForcedHost force(Result how, int seconds) {
         scene.engine(SwarmState.NO_LEADER).round();
-        Plan.Act act = new Plan.Act(new Call.Force(REQUEST, former, Set.of("t1"), List.of()), Reason.QUORUM_LOST, "");
+        Plan.Act act = new Plan.Act(new Call.Force(REQUEST, former, Set.of("t1"), List.of()), forcedFor, "");
         History.Entry begun = History.Entry.begin(-1, act, scene.world().now());
         scene.silent("a2").silent("a3").tick(Duration.ofSeconds(seconds));
         scene.tell(new Observation.Recorded(begun.end(how, "", scene.world().now())));

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.Serving;
@@ -151,6 +152,16 @@ class ReviveNetworkTest {
                         0));
             default -> {}
         }
+        assertThat(host.plan(Rules.START_NODE)).isEqualTo(plan);
+    }
+
+    /** The others may have a quorum again. An operator who ordered the force has accepted that. */
+    @ParameterizedTest
+    @CsvSource({"QUORUM_LOST, refuse witness-silent", "ORDERED, start-node node-stopped"})
+    void aHostThatIsCutOffLeavesItsNodeStopped(Reason force, String plan) {
+        host.forcedFor = force;
+        revive(Result.FAILURE);
+        host.witness = Witness.Outcome.SILENT;
         assertThat(host.plan(Rules.START_NODE)).isEqualTo(plan);
     }
 
