@@ -210,6 +210,17 @@ class SwarmSimulationTest {
         assertThat(Worlds.harm(Scenarios.of(201356, false), GUARDED)).isNull();
     }
 
+    /** Each once came to harm. */
+    @ParameterizedTest(name = "{1}")
+    @CsvSource(textBlock = """
+            403862, the network fails for seconds while a new node gets its labels
+            432620, four crashes while a container is started
+            435276, a host with a stopped node is cut off from the others' new quorum
+            """)
+    void aWorldThatWasMendedStaysSo(long seed, String story) {
+        assertThat(Worlds.harm(Scenarios.of(seed, false), GUARDED)).as(story).isNull();
+    }
+
     @Test
     void aWorldIsTheSameEachTime() {
         for (long seed = 1; seed <= 5; seed++) {

@@ -44,7 +44,7 @@ public enum Action implements LabelledEnum {
             Step.FINISHES,
             Risk.EVICTS_MANAGERS),
     /** Starts a container that a restart has left stopped. */
-    START_CONTAINER(Call.StartContainer.class, Scope.ENGINE, Limit.perHour(4), Step.FINISHES),
+    START_CONTAINER(Call.StartContainer.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
     /** Starts a service that healing has stopped, if Swarm does not. */
     START_SERVICE(
             Call.StartService.class,
@@ -67,7 +67,7 @@ public enum Action implements LabelledEnum {
     /** Ends a join that hangs. */
     ABORT_JOIN(Call.AbortJoin.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
     /** Gives the new node the labels of the old one. */
-    LABEL(Call.Label.class, Scope.ENGINE, new Limit(6, Duration.ofSeconds(2)), Step.FINISHES),
+    LABEL(Call.Label.class, Scope.ENGINE, new Limit(10, Duration.ofSeconds(2)), Step.FINISHES),
     /** Connects a container to its overlay network again. */
     ATTACH(Call.Attach.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
     /** Only notes that the node is back. */

@@ -34,8 +34,8 @@ record Rejoining(World world, History.Entry left, Call.Leave leave, History step
     private static final Duration ENGINE_TIME = Duration.ofMinutes(2);
     /** For this long a node joins only the copy that it left for. Not for ever: that copy may be gone, or a lie. */
     private static final Duration NEWEST_COPY_ONLY = Duration.ofMinutes(10);
-    /** Somebody else may have changed the node in the same moment. */
-    private static final int LABEL_TRIES = 2;
+    /** With their pauses they outlast an election. */
+    private static final int LABEL_TRIES = 5;
 
     /** {@return the rejoin that is under way; null if there is none} */
     static @Nullable Rejoining of(World world) {

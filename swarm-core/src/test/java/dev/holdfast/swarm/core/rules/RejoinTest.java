@@ -391,14 +391,16 @@ class RejoinTest {
     }
 
     @Test
-    void theLabelsWaitForALeaderAndGetTwoTries() {
+    void theLabelsWaitForALeaderAndAreTriedForHalfAMinute() {
         leaves(Result.SUCCESS);
         engine(SwarmState.ELECTING, "m9");
         assertThat(after(119)).isEqualTo("wait grace");
         engine(SwarmState.HAS_LEADER, "m9");
         does("label m9 rejoining", Result.FAILURE);
-        scene.pass(2);
-        does("label m9 rejoining", Result.FAILURE);
+        for (int seconds : List.of(2, 4, 8, 16)) {
+            scene.pass(seconds);
+            does("label m9 rejoining", Result.FAILURE);
+        }
         assertThat(after(0)).isEqualTo("end-rejoin rejoining");
     }
 
