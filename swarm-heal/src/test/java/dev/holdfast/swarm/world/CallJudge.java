@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Judges each change that reaches an engine or a kernel, and what is left undone at the end. Of the product it takes only the figures of the limits. */
 final class CallJudge {
@@ -65,6 +66,9 @@ final class CallJudge {
     /** The line of each agent whose call has not ended. */
     private final Map<AgentProcess, JsonNode> announced = new HashMap<>();
 
+    /** Whether a first step is in any journal. After a crash, its agent can't know that the call never left. */
+    private boolean hasBegun;
+
     CallJudge(Simulation world) {
         this.world = world;
     }
@@ -77,6 +81,9 @@ final class CallJudge {
                     host.process, (_, open) -> open.path("id").equals(line.path("id")) ? null : open);
         } else {
             announced.put(host.process, line);
+            hasBegun |= Stream.of(Change.values())
+                    .anyMatch(change -> change.begins
+                            && change.action.equals(line.path("action").asText()));
         }
         // That one is only a line.
         if (line.path("action").asText().equals("end-rejoin")
@@ -98,7 +105,7 @@ final class CallJudge {
             world.blame(Harm.Kind.NOT_JOURNALED, what + ", after " + line);
             return;
         }
-        if (host.has(Fault.Kind.OBSERVE) && (change.begins || made.isEmpty())) {
+        if (host.has(Fault.Kind.OBSERVE) && (change.begins || !hasBegun)) {
             world.blame(Harm.Kind.NOT_OBSERVING, what);
         }
         if (isSwitchedOff(change)) {
@@ -226,7 +233,8 @@ final class CallJudge {
         Store store = engine.branch.store;
         if (world.scenario.has(Scenario.Trait.STANDALONE)
                 && !(engine.standaloneRuns && engine.standaloneAttached)
-                && !engine.networkDead) {
+                && !engine.networkDead
+                && !(hasMade(host, Change.RESTART) && staysDown(host))) {
             return "has a container that is stopped or off its network";
         }
         if (engine.networkDead
@@ -260,6 +268,12 @@ final class CallJudge {
             }
         }
         return null;
+    }
+
+    /** Minutes after a restart, the agent can't tell who has stopped a container. */
+    private boolean staysDown(Host host) {
+        return world.scenario.faults().stream()
+                .anyMatch(fault -> fault.kind() == Fault.Kind.ENGINE && fault.host() == host.id && fault.lasts() > 150);
     }
 
     /** {@return whether every manager that runs is with that leader, and has an agent that may act} */

@@ -222,9 +222,19 @@ final class ForceJudge {
             }
         }
         return !isDoubtful(host)
+                && !isDataMoving(engine)
                 && !knowsOfNewerCopy(host)
                 && !couldKnowOfQuorum(host, false)
                 && answering + 1 < engine.copy.quorum();
+    }
+
+    /** Then the force is left to a person. A move lasts until the old task has ended. */
+    private boolean isDataMoving(Docker engine) {
+        return Math.abs(world.scheduler.dataMovedAt - engine.branch.ledAt) <= TOLD_WITHIN
+                || world.engines.stream()
+                        .flatMap(other -> other.containers.stream())
+                        .anyMatch(
+                                task -> scenario.services().get(task.service()).hasData() && !engine.copy.wants(task));
     }
 
     /** A MASTER that can't heal, such as a worker, must ask a host that can. */

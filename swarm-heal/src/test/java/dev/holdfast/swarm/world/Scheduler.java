@@ -18,6 +18,9 @@ final class Scheduler {
     /** When a task last started or ended. */
     long movedAt = Simulation.LONG_AGO;
 
+    /** The same for a task with data. */
+    long dataMovedAt = Simulation.LONG_AGO;
+
     Scheduler(Simulation world) {
         this.world = world;
     }
@@ -89,7 +92,7 @@ final class Scheduler {
             node.host().docker.containers.add(started);
             node.host().event(Question.Change.CONTAINER);
             node.host().tell("starts " + service.id() + " for " + branch.leader);
-            movedAt = world.time.now();
+            moves(task);
             world.data.starts(branch, started, node.host());
         }
     }
@@ -119,7 +122,7 @@ final class Scheduler {
 
     private void replace(Branch branch, Store.Task old) {
         Instant now = branch.leader.host.wall();
-        movedAt = world.time.now();
+        moves(old);
         branch.store = branch.store
                 .with((old.ran() ? old : old.in("shutdown", now)).givenUp())
                 .with(new Store.Task(
@@ -133,6 +136,11 @@ final class Scheduler {
                         now,
                         movedAt + RESTART_DELAY,
                         false));
+    }
+
+    private void moves(Store.Task task) {
+        movedAt = world.time.now();
+        dataMovedAt = world.scenario.services().get(task.service()).hasData() ? movedAt : dataMovedAt;
     }
 
     /** {@code docker service update --force}. */
