@@ -54,7 +54,6 @@ public final class Causes {
             Code.SERVICES_NOT_WHOLE,
             Code.SERVICES_UNKNOWN,
             Code.SERVICE_UNREACHED,
-            Code.DATA_PINNED,
             Code.REPAIR_REFUSED);
 
     /** The first row that fits names the cause. */
@@ -68,12 +67,18 @@ public final class Causes {
             // The Swarm. The lost hosts come first in time, but one entry for each would hide what matters.
             new Row(SPLIT, Reach.WHOLE_SWARM, Code.HOST_SILENT, Code.DOCKER_DOWN, Code.SWARM_NO_LEADER),
             new Row(SPLIT, Reach.WHOLE_SWARM, Code.NODE_DOWN, Code.NETWORK_BROKEN, Code.TASK_FROZEN),
-            new Row(SPLIT, Reach.WHOLE_SWARM, Code.HEALING_BLOCKED, Code.WAITS_FOR_HOST, Code.NODE_PAUSED),
+            new Row(
+                    SPLIT,
+                    Reach.WHOLE_SWARM,
+                    Code.HEALING_BLOCKED,
+                    Code.WAITS_FOR_HOST,
+                    Code.DATA_PINNED,
+                    Code.NODE_PAUSED),
             new Row(SPLIT, Reach.WHOLE_SWARM, LACK),
             new Row(Set.of(Code.TWO_LEADERS), Reach.ALL, Code.FORCED_BY_OTHERS, Code.CHANGES_MAY_BE_DROPPED),
             new Row(Set.of(Code.WAITS_FOR_HOST), Reach.SAME_SUBJECT, Code.SERVICES_NOT_WHOLE),
             new Row(Set.of(Code.NODE_DOWN), Reach.SAME_SUBJECT, Code.NODE_PAUSED),
-            new Row(Set.of(Code.NODE_DOWN), Reach.IF_ALONE, Code.WAITS_FOR_HOST),
+            new Row(Set.of(Code.NODE_DOWN), Reach.IF_ALONE, Code.WAITS_FOR_HOST, Code.DATA_PINNED),
             new Row(Set.of(Code.NODE_DOWN), Reach.ALL, LACK),
             new Row(HOST, Reach.ALL, Code.NO_MANAGER_MAY_FAIL, Code.SERVICES_UNKNOWN),
             // A force by hand. What it has cost comes first.

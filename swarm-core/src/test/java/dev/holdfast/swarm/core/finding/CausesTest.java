@@ -32,6 +32,7 @@ class CausesTest {
                 new Finding(Code.NODE_DOWN, "m2", "", ""),
                 new Finding(Code.NODE_DOWN, "m1", "", ""),
                 new Finding(Code.NODE_PAUSED, "m1", "", ""),
+                new Finding(Code.DATA_PINNED, "cache", "", ""),
                 new Finding(Code.SERVICES_NOT_WHOLE, "db", "", ""),
                 new Finding(Code.WAITS_FOR_HOST, "db", "", "")));
         assertThat(folded)
@@ -39,6 +40,7 @@ class CausesTest {
                 .containsExactly(
                         List.of("node-down/m2"),
                         List.of("node-down/m1", "node-paused/m1"),
-                        List.of("waits-for-host/db", "services-not-whole/db"));
+                        List.of("waits-for-host/db", "services-not-whole/db"),
+                        List.of("data-pinned/cache"));
     }
 }
