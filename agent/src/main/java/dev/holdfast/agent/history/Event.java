@@ -35,6 +35,8 @@ public record Event(Instant at, Kind kind, String key, String host, String text)
         /** Holdfast leaves a heal or a repair to a person. */
         REFUSED(Level.WARNING),
         FORCED(Level.WARNING),
+        /** The managers that a force threw out vote again. */
+        MANAGERS_BACK(Level.OK),
         /** Any other call to Docker. */
         ACTED(Level.INFO),
         SERVICES_DOWN(Level.ERROR),

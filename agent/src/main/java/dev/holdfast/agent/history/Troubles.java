@@ -38,6 +38,7 @@ import java.util.stream.Stream;
 /** Which of the things that a host sees belong in the history, in which words, and how long they must last first. Pure. */
 final class Troubles {
     private static final String QUORUM = "quorum";
+    private static final String MANAGERS = "managers";
 
     /** Until the next look. */
     private static final Duration BRIEFLY = Duration.ofSeconds(4);
@@ -133,16 +134,14 @@ final class Troubles {
 
     /** An upgrade is no news. And after a start or a cut, the hosts are heard one by one: slowly, while they boot. */
     private void lose(String key, String host, String text) {
-        boolean expected = hasLeft(host)
-                || sight.silence(host)
-                        .filter(time -> time.compareTo(A_WHILE) < 0)
-                        .isEmpty();
+        boolean justLost =
+                sight.silence(host).filter(time -> time.compareTo(A_WHILE) < 0).isPresent();
         see(
                 Kind.HOST_LOST,
                 key,
                 text,
                 hasLeft(host) ? Duration.ZERO : sight.silence(host).orElse(Duration.ZERO),
-                sight.silence(host).isEmpty() ? LONG : expected ? A_WHILE : BRIEFLY);
+                hasLeft(host) ? A_WHILE : justLost ? BRIEFLY : LONG);
     }
 
     private boolean hasLeft(String host) {
@@ -191,7 +190,8 @@ final class Troubles {
                                     age,
                                     Duration.ZERO)));
         }
-        // The force has its own line.
+        // The force has its own line. Only the end of what it costs gets another.
+        force.ifPresent(entry -> see(Kind.FORCED, MANAGERS, "", sight.now().since(entry.begun()), Duration.ZERO));
         force.filter(entry -> !entry.call().tasks().isEmpty())
                 .ifPresent(entry ->
                         see(Kind.SERVICES_DOWN, Fact.SERVICES, "", sight.now().since(entry.begun()), Duration.ZERO));
@@ -330,6 +330,7 @@ final class Troubles {
                                 Duration.ZERO);
             }
             case SERVICES_DOWN -> sight.isBlind() ? Optional.empty() : servicesBack();
+            case FORCED -> key.equals(MANAGERS) ? managersBack() : over(Kind.FORCED, key, "", LONG);
             case TO_DO ->
                 sight.isBlind()
                         ? Optional.empty()
@@ -347,6 +348,23 @@ final class Troubles {
                                 A_WHILE);
             default -> over(began.kind(), key, "", LONG);
         };
+    }
+
+    private Optional<Change> managersBack() {
+        List<SwarmNode> managers = sight.world().stream()
+                .flatMap(world -> world.nodes().stream())
+                .filter(SwarmNode::isManagerByRole)
+                .toList();
+        if (sight.isBlind() || !managers.stream().allMatch(node -> node.manager() != null && node.isHealthy())) {
+            return Optional.empty();
+        }
+        String names = Excerpt.join(
+                ", ", managers.stream().map(SwarmNode::name).sorted().toList());
+        return over(
+                Kind.MANAGERS_BACK,
+                MANAGERS,
+                managers.size() < 2 ? "" : "all managers are back (" + names + ")",
+                A_WHILE);
     }
 
     private Optional<Change> servicesBack() {

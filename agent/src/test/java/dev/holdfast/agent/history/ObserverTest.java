@@ -51,6 +51,7 @@ class ObserverTest {
             a hiccup             | 5 b, 60                                           |
             a host               | 60 b, 5                                           | host-lost host-back
             all others           | 60 b c, 10 c, 5                                   | host-lost host-back
+            one boots slower     | 60 b c, 40 c, 5                                   | host-lost host-back
             only one returns     | 60 b c, 60 c                                      | host-lost host-lost host-back
             its node is no news  | 120 b node-down, 20 node-down, 60                 | host-lost host-back
             a warning            | 600 data-not-pinned                               |
@@ -68,6 +69,8 @@ class ObserverTest {
             unknown is not over  | 60 waits-for-host, 90 leaderless                  | error quorum-lost
             not running yet      | 60 waits-for-host, 30 services-not-whole          | error
             a force, told once   | 30 leaderless, 5 force, 60 restart                | quorum-lost quorum-back forced
+            managers again       | 5 force outside, 60 outside, 30 inside, 60 inside | forced managers-back
+            still outside        | 5 force outside, 120 outside                      | forced
             a force by hand      | 60 forced-by-others, 120                          | forced
             """)
     void tellsWhatLasts(String name, String steps, String kinds) {
@@ -104,6 +107,9 @@ class ObserverTest {
     private void look(List<String> wrong) {
         world = Reports.polled(
                 world, wrong.contains("leaderless") ? SwarmState.NO_LEADER : SwarmState.HAS_LEADER, null, 3);
+        if (wrong.contains("outside") || wrong.contains("inside")) {
+            world = Reports.withManagers(world, wrong.contains("inside") ? 3 : 1, 3);
+        }
         now = world.now();
         if (wrong.contains("force")) {
             Plan.Act force = new Plan.Act(new Call.Force(null, List.of(), Set.of(), List.of()), Reason.QUORUM_LOST, "");

@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.EngineFault;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
@@ -26,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** Reports from JSON that names only what matters to a test. They pass the real codec. */
 public final class Reports {
@@ -108,6 +111,39 @@ public final class Reports {
             world = answered(world, new Question.Poll(), new Engine.Reading(seen, "", false));
         }
         return answered(world, new Question.Disk(), Storage.WELL);
+    }
+
+    /** {@return the world a second later, in which so many of the nodes with a manager's role are in raft} */
+    public static World withManagers(World world, int inRaft, int byRole) {
+        List<Manager> managers = IntStream.rangeClosed(1, inRaft)
+                .mapToObj(i -> new Manager("n" + i, "m" + i, null, "reachable", i == 1))
+                .toList();
+        List<SwarmNode> nodes = IntStream.rangeClosed(1, byRole)
+                .mapToObj(i -> new SwarmNode(
+                        "n" + i,
+                        "m" + i,
+                        "manager",
+                        "active",
+                        "ready",
+                        "",
+                        1,
+                        Set.of(),
+                        i <= inRaft ? managers.get(i - 1) : null,
+                        SwarmNode.Traits.NONE))
+                .toList();
+        var seen = new SwarmSnapshot(
+                SwarmState.HAS_LEADER,
+                "",
+                null,
+                "n1",
+                "",
+                managers,
+                nodes,
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER);
+        return answered(world, new Question.Poll(), new Engine.Reading(seen, "", false));
     }
 
     /** {@return the world a second later, with one more answer} */
