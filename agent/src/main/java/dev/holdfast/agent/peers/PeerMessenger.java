@@ -59,6 +59,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private static final Duration JUST_EXCHANGED = Duration.ofMillis(900);
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
+    /** A survey lists all interfaces, and a Docker host has one for each container. */
+    private static final int QUIET_ROUNDS_PER_SURVEY = 5;
+
     /** Short, because shutdown waits for it. */
     private static final Duration GOODBYE_TIMEOUT = Duration.ofMillis(500);
 
@@ -89,6 +92,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private volatile String fault = "";
     private volatile boolean closed;
     private @Nullable Thread thread;
+    private @Nullable Cluster surveyed;
+    private long quietRounds;
 
     /** What the member list needs from the rest of the agent. */
     public interface ThisHost {
@@ -113,6 +118,13 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     && node.equals(other.node)
                     && config.listen().equals(other.config.listen())
                     && config.secrets().equals(other.config.secrets());
+        }
+    }
+
+    /** What a round knows without a survey. */
+    private record Cluster(Settings settings, MemberList list, List<PeerState> peers) {
+        boolean isWhole() {
+            return list.confirmed() && !peers.isEmpty() && peers.stream().allMatch(PeerState::connected);
         }
     }
 
@@ -215,13 +227,27 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         }
     }
 
-    /** Updates the addresses to connect to, and sends a report to each connected agent. */
+    /** Sends a report to each connected agent. */
     private void round(Settings current) {
         PeerChannel open = channel;
         if (open == null) {
             return;
         }
         List<PeerState> states = open.peers();
+        Cluster cluster = new Cluster(current, membership.list(), states);
+        if (!cluster.isWhole() || !cluster.equals(surveyed) || ++quietRounds % QUIET_ROUNDS_PER_SURVEY == 0) {
+            survey(current, states);
+            open.connect(configuredPeers.all());
+            surveyed = cluster;
+        }
+        connectedNames(states).stream()
+                .filter(name -> !reports.cameWithin(name, JUST_EXCHANGED) || !membership.isKnownTo(name))
+                .filter(reportsInFlight::add)
+                .forEach(name -> Thread.startVirtualThread(() -> sendReport(name)));
+    }
+
+    /** Updates the members and the addresses to connect to, from the interfaces, the routers and the Swarm. */
+    private void survey(Settings current, List<PeerState> states) {
         reports.makeRoom(
                 states.stream().map(PeerState::name).filter(Objects::nonNull).collect(Collectors.toSet()));
         Set<InetAddress> localAddresses = local.get();
@@ -255,19 +281,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         routers.removeAll(current.virtualAddresses());
         others.addAll(routers);
         updateMembers(current, connectedNames(states), routers);
-        ConfiguredPeers next = ConfiguredPeers.of(
+        configuredPeers = ConfiguredPeers.of(
                 current.config(),
                 current.node(),
                 membership.list(),
                 others,
                 isLocal.or(address -> address.equals(translatedAddress)));
-        configuredPeers = next;
-
-        open.connect(next.all());
-        connectedNames(states).stream()
-                .filter(name -> !reports.cameWithin(name, JUST_EXCHANGED) || !membership.isKnownTo(name))
-                .filter(reportsInFlight::add)
-                .forEach(name -> Thread.startVirtualThread(() -> sendReport(name)));
     }
 
     private static Set<String> connectedNames(List<PeerState> states) {

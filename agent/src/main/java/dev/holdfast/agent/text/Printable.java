@@ -17,7 +17,17 @@ public final class Printable {
 
     /** {@return the text with its lines and tabs} */
     public static String lines(String text) {
-        return UNPRINTABLE.matcher(text).replaceAll("?");
+        return isPlain(text) ? text : UNPRINTABLE.matcher(text).replaceAll("?");
+    }
+
+    /** Nearly every text is, and each one from another agent passes here. */
+    private static boolean isPlain(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** {@return the text on one line, so that no part of it can pose as a line of ours} */
