@@ -27,6 +27,9 @@ class HandOverTest {
     /** None on a quiet machine, which the bench shows; with the release before the take-over it was more than 500. */
     private static final int LOST = 20;
 
+    /** It is MASTER at once, and waits six seconds for a successor. */
+    private static final Router SLOW_TO_LEAVE = new Router(Mode.V3_FAST, 255, List.of(), 3000);
+
     enum Program {
         HOLDFAST,
         KEEPALIVED
@@ -116,8 +119,7 @@ class HandOverTest {
     @Test
     void killedInTheMiddleItsAddressGoesWithItsLifetime(Lab lab) {
         Host a = lab.host("a");
-        AgentProcess master =
-                AgentProcess.start(a, Router.of(Mode.V2_MULTICAST, HIGH).holdfast(a));
+        AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
         lab.awaitSoleHolder(a, Router.VIP, SOON);
 
         master.process().signal("TERM");
@@ -131,8 +133,7 @@ class HandOverTest {
     @Test
     void aSecondTermDoesNotWait(Lab lab) {
         Host a = lab.host("a");
-        AgentProcess master =
-                AgentProcess.start(a, Router.of(Mode.V2_MULTICAST, HIGH).holdfast(a));
+        AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
         lab.awaitSoleHolder(a, Router.VIP, SOON);
 
         master.process().signal("TERM");

@@ -30,7 +30,9 @@ class ThirtyAgentsTest {
         for (int count : List.of(3, AGENTS)) {
             while (agents.size() < count) {
                 Host host = lab.host("h" + agents.size());
-                agents.add(AgentProcess.start(host, config(host, agents.size()) + AgentCluster.sameSecret(host)));
+                agents.add(AgentProcess.launch(host, config(host, agents.size()) + AgentCluster.sameSecret(host)));
+                // The last ones start on a machine that the others keep busy.
+                agents.getLast().process().awaitLine("Peers: listening", SOON);
             }
             AgentProcess first = agents.getFirst();
             Await.untilEqual(
