@@ -14,12 +14,13 @@ import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Starts the containers that this agent's restart of the engine has left stopped, once each. For {@code unless-stopped}
+ * Starts the containers that this agent's restart of the engine has left stopped. For {@code unless-stopped}
  * the engine takes any signal from {@code docker kill} for a stop by hand, also the HUP of a reload.
  */
 final class StartContainer implements Rule {
@@ -38,15 +39,18 @@ final class StartContainer implements Rule {
         List<StandaloneContainer> all = world.value(new Question.Standalone()).orElse(null);
         // One that still runs is on the old engine: the command may return before that has stopped.
         Plan plan = all == null ? new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()) : Plan.allWell();
+        List<Plan.Act> wishes = new ArrayList<>();
         for (StandaloneContainer each : all == null ? List.<StandaloneContainer>of() : all) {
             if (each.startedAt().equals(awaited.get(each.id()))) {
-                if (!each.running()) {
-                    return new Plan.Act(new Call.StartContainer(each.id()), Reason.STOPPED_BY_RESTART, each.name());
+                if (each.running()) {
+                    plan = new Plan.Wait(Reason.STALE_EVIDENCE, each.name(), world.now());
+                } else {
+                    wishes.add(
+                            new Plan.Act(new Call.StartContainer(each.id()), Reason.STOPPED_BY_RESTART, each.name()));
                 }
-                plan = new Plan.Wait(Reason.STALE_EVIDENCE, each.name(), world.now());
             }
         }
-        return plan;
+        return wishes.isEmpty() ? plan : Rule.firstWithinLimit(wishes, world);
     }
 
     @Override
@@ -70,8 +74,7 @@ final class StartContainer implements Rule {
         }
         Map<String, Instant> awaited = new HashMap<>(call.containers());
         world.history().after(restart).of(Action.START_CONTAINER).stream()
-                // A crash may have come before the call.
-                .filter(start -> start.result() != Result.UNKNOWN)
+                .filter(start -> start.result() == Result.SUCCESS)
                 .forEach(start -> awaited.remove(start.call().subject()));
         return Map.copyOf(awaited);
     }

@@ -293,11 +293,13 @@ class RestartEngineTest {
         assertThat(host.run(60).count(Action.START_CONTAINER)).isEqualTo(starts);
     }
 
-    @Test
-    void aStartThatACrashMayHavePreventedIsRepeated() {
+    /** The engine may have been on its way down still. */
+    @ParameterizedTest
+    @CsvSource({"UNKNOWN", "FAILURE"})
+    void aStartThatMayNotHaveWorkedIsRepeated(Result result) {
         host.proxy = new StandaloneContainer("c9", "proxy", true, true, Instant.EPOCH);
         host.force().run(10);
-        host.result = Result.UNKNOWN;
+        host.result = result;
         host.proxy = new StandaloneContainer("c9", "proxy", false, true, Instant.EPOCH);
         assertThat(host.run(60).count(Action.START_CONTAINER)).isGreaterThan(1);
     }
