@@ -215,6 +215,8 @@ class SwarmSimulationTest {
     @CsvSource(textBlock = """
             403862, the network fails for seconds while a new node gets its labels
             432620, four crashes while a container is started
+            519460, a container is started while its engine is going down
+            516624, a host with a stopped node reaches only a part of the others' new quorum
             435276, a host with a stopped node is cut off from the others' new quorum
             """)
     void aWorldThatWasMendedStaysSo(long seed, String story) {

@@ -18,6 +18,7 @@ import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Sightings;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -86,7 +87,7 @@ final class StartNode implements Rule {
         }
         List<Need> needs = new ArrayList<>(List.of(new Need(new Question.LogEnd(), EVERY)));
         Manager.endpoints(revival.others())
-                .forEach(endpoint -> needs.add(new Need(new Question.Connect(endpoint), EVERY)));
+                .forEach(endpoint -> needs.add(new Need(new Question.Probe(endpoint), EVERY)));
         witnesses(world).forEach(witness -> needs.add(new Need(witness, EVERY)));
         return List.copyOf(needs);
     }
@@ -102,7 +103,10 @@ final class StartNode implements Rule {
 
     private static boolean mayVote(Manager manager, World world) {
         Endpoint endpoint = manager.endpoint();
-        return endpoint == null || world.answer(new Question.Connect(endpoint)).orElse(true);
+        return endpoint == null
+                || world.answer(new Question.Probe(endpoint))
+                        .map(Sightings.Probe::answers)
+                        .orElse(true);
     }
 
     private static Call.@Nullable ReviveNetwork unfinished(World world) {

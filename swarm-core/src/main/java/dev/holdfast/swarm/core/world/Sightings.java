@@ -46,7 +46,12 @@ public record Sightings(
      * @param detour null if the route uses the Swarm's interface
      */
     public record Probe(
-            Reach direct, List<String> reachedBy, @Nullable Route detour) {}
+            Reach direct, List<String> reachedBy, @Nullable Route detour) {
+        /** {@return whether this host or another agent has reached it} */
+        public boolean answers() {
+            return direct == Reach.ANSWERS || !reachedBy.isEmpty();
+        }
+    }
 
     /**
      * The probes of one manager. A time is null if that has not happened.
@@ -68,7 +73,7 @@ public record Sightings(
         }
 
         private Sighting after(Probe probe, boolean unproven, Moment at) {
-            if (probe.direct() == Reach.ANSWERS || !probe.reachedBy().isEmpty()) {
+            if (probe.answers()) {
                 return new Sighting(
                         at,
                         null,

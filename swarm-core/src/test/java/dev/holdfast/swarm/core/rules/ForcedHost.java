@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -27,6 +28,7 @@ import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Sightings;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -90,6 +92,7 @@ final class ForcedHost {
             case Question.LogEnd _ -> logEnd;
             case Question.LivingNodes _ -> living;
             case Question.Connect _ -> false;
+            case Question.Probe _ -> new Sightings.Probe(Reach.SILENT, List.of(), null);
             case Question.AskWitness(Witness asked) -> new Witness.Answer(asked, witness, "");
             case Question.Networks _ ->
                 new ApiReply.Ok<>(new Overlay(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
@@ -18,6 +19,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Sightings;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -101,6 +103,7 @@ class ReviveNetworkTest {
             UNKNOWN, none,         1, wait grace
             FAILURE, none,         2, refuse quorum-without-us
             UNKNOWN, none,         2, refuse quorum-without-us
+            FAILURE, hearsay,      2, refuse quorum-without-us
             UNKNOWN, no addresses, 0, refuse quorum-without-us
             UNKNOWN, no managers,  0, refuse managers-unknown
             FAILURE, leader,       0, refuse peer-sees-leader
@@ -111,7 +114,11 @@ class ReviveNetworkTest {
         Scene scene = result == Result.UNKNOWN ? host.scene.restart() : host.scene;
         host.former
                 .subList(1, 1 + answering)
-                .forEach(manager -> scene.fact(new Question.Connect(manager.endpoint()), true));
+                .forEach(manager -> scene.fact(
+                        new Question.Probe(manager.endpoint()),
+                        circumstance.equals("hearsay")
+                                ? new Sightings.Probe(Reach.SILENT, List.of("a2"), null)
+                                : new Sightings.Probe(Reach.ANSWERS, List.of(), null)));
         switch (circumstance) {
             case "observe" -> host.observe();
             case "has led" -> {
