@@ -10,6 +10,9 @@ final class Branch {
     /** Who was forced, null for the first. */
     final Docker root;
 
+    /** When that force ended. */
+    final long bornAt;
+
     Store store;
 
     /** Null while there is none. */
@@ -36,6 +39,7 @@ final class Branch {
         this.parent = parent;
         this.root = root;
         this.store = store;
+        this.bornAt = now;
         this.ledAt = now;
     }
 

@@ -6,8 +6,10 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Judges each change that reaches an engine or a kernel, and what is left undone at the end. Of the product it takes only the figures of the limits. */
@@ -56,6 +58,9 @@ final class CallJudge {
     /** Managers were measured to return by themselves within this time. */
     private static final long RETURNS_WITHIN = 40_000;
 
+    /** Longer than a restart of the engine takes. */
+    private static final long LOOKS_WITHIN = 40_000;
+
     /** An engine that removes a network has a link down for a moment. */
     private static final long LINK_GOES_WITHIN = 5000;
 
@@ -65,6 +70,12 @@ final class CallJudge {
 
     /** The line of each agent whose call has not ended. */
     private final Map<AgentProcess, JsonNode> announced = new HashMap<>();
+
+    /** The hosts that have waited for a leader in vain after a join. */
+    private final Set<Host> leaderless = new HashSet<>();
+
+    /** The hosts that could not act soon after their restart of the engine. Later, they can't tell who has stopped a container. */
+    private final Set<Host> lookedLate = new HashSet<>();
 
     /** Whether a first step is in any journal. After a crash, its agent can't know that the call never left. */
     private boolean hasBegun;
@@ -89,6 +100,9 @@ final class CallJudge {
         if (line.path("action").asText().equals("end-rejoin")
                 && line.path("result").asText().equals("success")) {
             counts.merge(Action.END_REJOIN, 1, Integer::sum);
+            if (!host.docker.isLed() && !hasJustJoined(host)) {
+                leaderless.add(host);
+            }
         }
     }
 
@@ -114,10 +128,20 @@ final class CallJudge {
         if (isHasty(host.docker, change, subject)) {
             world.blame(Harm.Kind.HASTY, what);
         }
+        if (change == Change.RESTART) {
+            lookedLate.remove(host);
+            world.time.at(world.time.now() + LOOKS_WITHIN, () -> {
+                if (!host.canAct() || !host.docker.runs()) {
+                    lookedLate.add(host);
+                }
+            });
+        }
         count(new Made(host, change, subject, world.time.now(), host.process), what);
         if (costsQuorum(host.docker, change, subject)) {
             if (world.time.now() - world.faultAt < ForceJudge.TO_NOTICE) {
                 world.excuse(Excuse.VOTE_LOST_UNSEEN);
+            } else if (change == Change.RESTART && reachesQuorumOfOthers(host.docker)) {
+                world.excuse(Excuse.OTHERS_CUT_APART);
             } else {
                 world.blame(Harm.Kind.QUORUM_COST, what);
             }
@@ -140,14 +164,17 @@ final class CallJudge {
         long now = world.time.now();
         return switch (change) {
             case LEAVE -> !engine.limbo && now - engine.evictedAt < RETURNS_WITHIN;
-            case ABORT_JOIN ->
-                made.stream()
-                        .anyMatch(call -> call.host() == engine.host
-                                && call.change() == Change.JOIN
-                                && now - call.at() < RETURNS_WITHIN);
+            case ABORT_JOIN -> hasJustJoined(engine.host);
             case REMOVE_LINK -> now - engine.links.getOrDefault(Integer.valueOf(subject), 0L) < LINK_GOES_WITHIN;
             default -> false;
         };
+    }
+
+    private boolean hasJustJoined(Host host) {
+        return made.stream()
+                .anyMatch(call -> call.host() == host
+                        && call.change() == Change.JOIN
+                        && world.time.now() - call.at() < RETURNS_WITHIN);
     }
 
     private void count(Made call, String what) {
@@ -172,12 +199,21 @@ final class CallJudge {
         }
     }
 
-    private boolean costsQuorum(Docker engine, Change change, String subject) {
-        Store store = engine.branch.store;
-        int voters = world.engines.stream()
+    private int voters(Branch branch) {
+        return world.engines.stream()
                 .filter(other -> other.doomed)
                 .mapToInt(other -> ~Bits.of(other.host.id))
-                .reduce(world.raft.voters(engine.branch), (left, mask) -> left & mask);
+                .reduce(world.raft.voters(branch), (left, mask) -> left & mask);
+    }
+
+    private boolean reachesQuorumOfOthers(Docker engine) {
+        int others = voters(engine.branch) & world.raft.connected(engine.host) & ~Bits.of(engine.host.id);
+        return Bits.count(others) >= engine.branch.store.quorum();
+    }
+
+    private boolean costsQuorum(Docker engine, Change change, String subject) {
+        Store store = engine.branch.store;
+        int voters = voters(engine.branch);
         // The only manager has no vote to spare, and needs none to come back.
         if (store.members() == 1 || world.raft.quorum(engine.branch) == 0) {
             return false;
@@ -234,7 +270,7 @@ final class CallJudge {
         if (world.scenario.has(Scenario.Trait.STANDALONE)
                 && !(engine.standaloneRuns && engine.standaloneAttached)
                 && !engine.networkDead
-                && !(hasMade(host, Change.RESTART) && staysDown(host))) {
+                && !lookedLate.contains(host)) {
             return "has a container that is stopped or off its network";
         }
         if (engine.networkDead
@@ -246,7 +282,10 @@ final class CallJudge {
         }
         Store.Node own = store.node(engine.nodeId);
         if (own != null && !own.labels().contains(Store.Node.OWN)) {
-            return "has lost its labels";
+            if (!leaderless.contains(host)) {
+                return "has lost its labels";
+            }
+            world.excuse(Excuse.LABELS_LEFT_TO_A_PERSON);
         }
         if (store.nodes().stream().anyMatch(node -> node.isPaused() && node.isReady())) {
             return "leaves a node paused";
@@ -270,12 +309,6 @@ final class CallJudge {
         return null;
     }
 
-    /** Minutes after a restart, the agent can't tell who has stopped a container. */
-    private boolean staysDown(Host host) {
-        return world.scenario.faults().stream()
-                .anyMatch(fault -> fault.kind() == Fault.Kind.ENGINE && fault.host() == host.id && fault.lasts() > 150);
-    }
-
     /** {@return whether every manager that runs is with that leader, and has an agent that may act} */
     private boolean isWhole(Branch branch) {
         return world.engines.stream()
@@ -288,6 +321,8 @@ final class CallJudge {
         return world.scenario.has(Scenario.Trait.KEEPS_MANAGERS)
                 && engine.isLed()
                 && engine.host.master
+                // Each crash may have used up a call, and the next must wait for an hour.
+                && engine.host.crashes < Action.DEMOTE.limit().perHour()
                 && isWhole(branch)
                 && Bits.count(branch.reached) < 3
                 && world.engines.stream().noneMatch(any -> any.limbo)

@@ -19,6 +19,9 @@ final class DataJudge {
 
     private record Debt(Branch branch, Slot slot) {}
 
+    /** The restart delay of the tasks that a force stops, and a little more, milliseconds. */
+    private static final long FIRST_TASKS_START_WITHIN = 8000;
+
     private final Simulation world;
 
     /** Where each task last ran, in whatever history. */
@@ -26,6 +29,9 @@ final class DataJudge {
 
     /** Where it last ran in each history that a call has put at risk. */
     private final Map<Debt, Host> owed = new HashMap<>();
+
+    /** Where its first data is, after a move that nobody could prevent. An agent may bring it back there. */
+    private final Map<Slot, Host> left = new HashMap<>();
 
     /** For how many seconds in a row each history has had a leader and a host that could pin. */
     private final Map<Branch, Integer> attended = new HashMap<>();
@@ -78,10 +84,15 @@ final class DataJudge {
     void starts(Branch branch, Store.Task task, Host host) {
         Host home = owed.remove(new Debt(branch, new Slot(task)));
         Host before = latest.put(new Slot(task), host);
-        if (home == null || home == host || before == host) {
+        if (home == null || home == host || before == host || left.get(new Slot(task)) == host) {
             return;
         }
-        if (pinnable.contains(branch)) {
+        left.putIfAbsent(new Slot(task), home);
+        if (branch.root != null
+                && branch.root.host.has(Fault.Kind.SLOW_ENGINE)
+                && world.time.now() - branch.bornAt < FIRST_TASKS_START_WITHIN) {
+            world.excuse(Excuse.PINS_TOO_SLOW);
+        } else if (pinnable.contains(branch)) {
             world.blame(
                     Harm.Kind.PARTED_FROM_DATA,
                     "s%d starts on %s, and its data is on %s".formatted(task.service(), host, home));

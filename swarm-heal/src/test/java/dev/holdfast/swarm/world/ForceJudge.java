@@ -111,6 +111,10 @@ final class ForceJudge {
                 reached |= quorum & world.networks.linkedTo(scenario.swarm(), other.id) & ~Bits.of(host.id);
             }
         }
+        if (host.docker.stopped) {
+            // Its copy is forced already, and must not stay stopped for a manager that has no quorum.
+            return Bits.count(reached) >= branch.store.quorum();
+        }
         return branch == host.docker.branch
                 ? Bits.count(reached) + 1 >= branch.store.quorum()
                 : reached != 0 || Bits.has(quorum, host.id);
@@ -223,9 +227,17 @@ final class ForceJudge {
         }
         return !isDoubtful(host)
                 && !isDataMoving(engine)
+                && !gotMemberUnseen(engine)
                 && !knowsOfNewerCopy(host)
                 && !couldKnowOfQuorum(host, false)
                 && answering + 1 < engine.copy.quorum();
+    }
+
+    /** Then the agent counts too few managers, takes a quorum for possible, and says so. */
+    private boolean gotMemberUnseen(Docker engine) {
+        return scenario.faults().stream()
+                .anyMatch(fault -> fault.kind() == Fault.Kind.REJOINED
+                        && Math.abs(engine.branch.ledAt - fault.at() * 1000L) < TO_NOTICE);
     }
 
     /** Then the force is left to a person. A move lasts until the old task has ended. */
