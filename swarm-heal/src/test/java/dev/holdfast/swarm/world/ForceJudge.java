@@ -115,13 +115,20 @@ final class ForceJudge {
             // Its copy is forced already, and must not stay stopped for a manager that has no quorum.
             return Bits.count(reached) >= branch.store.quorum();
         }
+        if (host.docker.branch.follows(branch)) {
+            // A force has replaced that history already. Until it has a leader, another one drops nothing more.
+            return false;
+        }
         return branch == host.docker.branch
                 ? Bits.count(reached) + 1 >= branch.store.quorum()
                 : reached != 0 || Bits.has(quorum, host.id);
     }
 
     private boolean couldMeet(Host host, Host other) {
-        return other != host && other.docker.runs() && (host.reaches(other) || host.canAsk(other));
+        // To a stopped node, an open port does not tell a rival from a manager that waits for it.
+        return other != host
+                && other.docker.runs()
+                && ((host.reaches(other) && !host.docker.stopped) || host.canAsk(other));
     }
 
     /** {@return whether every service runs as far as this host could know, and ran there when there was last a leader to tell where} */
