@@ -129,7 +129,6 @@ final class CallJudge {
             world.blame(Harm.Kind.HASTY, what);
         }
         if (change == Change.RESTART) {
-            lookedLate.remove(host);
             world.time.at(world.time.now() + LOOKS_WITHIN, () -> {
                 if (!host.canAct() || !host.docker.runs()) {
                     lookedLate.add(host);
