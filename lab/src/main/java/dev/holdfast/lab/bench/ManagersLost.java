@@ -1,6 +1,7 @@
 package dev.holdfast.lab.bench;
 
 import dev.holdfast.lab.AgentCluster;
+import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.Lab;
@@ -21,7 +22,7 @@ import java.util.concurrent.Future;
 import java.util.stream.DoubleStream;
 
 /**
- * A Swarm loses its leader's host, which is also MASTER, and perhaps more of its managers: silently, for a minute. Both
+ * A Swarm loses its leader's host, which is also MASTER and runs the only service, and perhaps more of its managers: silently, for a minute. Both
  * contenders have the same priorities and adverts of one second. Beside keepalived is the notify script that such
  * installations have: on MASTER, if no leader is listed, it forces a new cluster until that has succeeded. Holdfast has its
  * defaults.
@@ -42,7 +43,7 @@ record ManagersLost(int managers, int lost) implements Figure {
 
     @Override
     public String title() {
-        return "%d of %d managers cut off for at least %d s, the leader and MASTER among them: a quorum %s"
+        return "%d of %d managers cut off for at least %d s, with the leader, the MASTER and the service: a quorum %s"
                 .formatted(lost, managers, CUT.toSeconds(), quorumLives() ? "lives" : "is lost");
     }
 
@@ -128,6 +129,7 @@ record ManagersLost(int managers, int lost) implements Figure {
 
     private Trial trial(Contender contender, Lab lab, Duration watch) {
         SwarmCluster cluster = SwarmCluster.start(lab, managers, 0);
+        moveServiceTo(cluster.managers().getFirst());
         SwarmCluster.Contents before =
                 SwarmCluster.Contents.of(cluster.managers().getFirst());
         AgentCluster joined = new AgentCluster();
@@ -164,6 +166,28 @@ record ManagersLost(int managers, int lost) implements Figure {
                 leaders.isEmpty()
                         ? things(before)
                         : things(before) - things(SwarmCluster.Contents.of(leaders.getFirst())));
+    }
+
+    /** While every service runs, Holdfast gives the lost hosts ten minutes. Where the task lands must not be left to chance. */
+    private static void moveServiceTo(Dockerd engine) {
+        for (String change : List.of("--constraint-add", "--constraint-rm")) {
+            engine.docker(
+                    "service",
+                    "update",
+                    "--detach",
+                    "--no-resolve-image",
+                    change,
+                    "node.hostname==" + engine.host().name(),
+                    "web");
+            Await.until(
+                    "web to run on " + engine.host(),
+                    LEADER_LIMIT,
+                    () -> !engine.get("/containers/json").isEmpty()
+                            && !engine.get("/services/web")
+                                    .at("/UpdateStatus/State")
+                                    .asText()
+                                    .equals("updating"));
+        }
     }
 
     private static int things(SwarmCluster.Contents contents) {
