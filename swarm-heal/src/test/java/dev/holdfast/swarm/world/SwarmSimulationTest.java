@@ -217,6 +217,7 @@ class SwarmSimulationTest {
             432620, four crashes while a container is started
             519460, a container is started while its engine is going down
             516624, a host with a stopped node reaches only a part of the others' new quorum
+            903340, one host starts its stopped node while another one forces
             435276, a host with a stopped node is cut off from the others' new quorum
             """)
     void aWorldThatWasMendedStaysSo(long seed, String story) {

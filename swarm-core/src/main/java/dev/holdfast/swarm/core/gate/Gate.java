@@ -110,7 +110,7 @@ public record Gate(List<Check> checks) {
         needs.addAll(DataCheck.needs(
                 wish.action() == Action.PIN && rule.decide(world) instanceof Plan.Act own ? own : wish, world));
         if (isAnnounced(wish, world) && wish.action().scope() == Action.Scope.CLUSTER) {
-            world.agents(Hosts.PRESENT)
+            contenders(Hosts.PRESENT, world)
                     .forEach(other -> needs.add(new Need(new Question.Report(other.agent()), LAST_LOOK)));
         }
         rule.consent(wish, world)
@@ -240,7 +240,7 @@ public record Gate(List<Check> checks) {
         if (wish.action().scope() != Action.Scope.CLUSTER) {
             return null;
         }
-        AgentReport first = world.agents(SwarmSnapshot.MAX_AGE).stream()
+        AgentReport first = contenders(SwarmSnapshot.MAX_AGE, world)
                 .map(heard -> justAsked(heard, world).orElse(heard))
                 .filter(report -> report.intent() != null)
                 .min(Comparator.comparing(AgentReport::nodeId))
@@ -254,6 +254,14 @@ public record Gate(List<Check> checks) {
                 Reason.OTHER_HOST_ACTS,
                 first.agent() + ": " + Objects.requireNonNull(first.intent()).label(),
                 until);
+    }
+
+    /** A node that is stopped has no id, and may belong to any cluster. */
+    private static Stream<AgentReport> contenders(Duration age, World world) {
+        return world.heard(age).stream()
+                .filter(other -> world.isSameCluster(other)
+                        || other.nodeId().isEmpty()
+                        || world.nodeId().isEmpty());
     }
 
     private static @Nullable Plan consent(Plan.Act wish, Rule rule, World world) {
