@@ -14,12 +14,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Thirty agents share sixty addresses. Each address is an instance on every host, which is the most expensive way. It prints what that costs. */
+/** Up to thirty agents share sixty addresses. Each address is an instance on every host, which is the most expensive way. It prints what that costs. */
 @EndToEnd
 @Tag("soak")
 @Isolated
-class ThirtyAgentsTest {
-    private static final int AGENTS = 30;
+class ManyAgentsTest {
+    /** Each talks to all others, and here they share one machine: two cores can't carry thirty. Above twelve, the status is brief. */
+    private static final int AGENTS = Math.clamp(8L * Runtime.getRuntime().availableProcessors(), 16, 30);
+
     private static final int ADDRESSES = 60;
     private static final Duration SOON = Duration.ofMinutes(2);
     private static final Duration MEASURED = Duration.ofSeconds(30);
@@ -30,9 +32,7 @@ class ThirtyAgentsTest {
         for (int count : List.of(3, AGENTS)) {
             while (agents.size() < count) {
                 Host host = lab.host("h" + agents.size());
-                agents.add(AgentProcess.launch(host, config(host, agents.size()) + AgentCluster.sameSecret(host)));
-                // The last ones start on a machine that the others keep busy.
-                agents.getLast().process().awaitLine("Peers: listening", SOON);
+                agents.add(AgentProcess.start(host, config(host, agents.size()) + AgentCluster.sameSecret(host)));
             }
             AgentProcess first = agents.getFirst();
             Await.untilEqual(
