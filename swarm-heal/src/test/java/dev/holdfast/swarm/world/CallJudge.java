@@ -119,7 +119,9 @@ final class CallJudge {
             world.blame(Harm.Kind.NOT_JOURNALED, what + ", after " + line);
             return;
         }
-        if (host.has(Fault.Kind.OBSERVE) && (change.begins || !hasBegun)) {
+        boolean guardsOthersLeave =
+                change == Change.PIN && world.engines.stream().anyMatch(other -> other.limbo && other.host.mayBegin());
+        if (host.has(Fault.Kind.OBSERVE) && (change.begins || !(hasBegun || guardsOthersLeave))) {
             world.blame(Harm.Kind.NOT_OBSERVING, what);
         }
         if (isSwitchedOff(change)) {
