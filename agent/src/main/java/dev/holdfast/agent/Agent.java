@@ -69,7 +69,6 @@ import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -254,7 +253,6 @@ public final class Agent {
         }
         trackers.apply(config.vrrp());
         // The servers load many classes, and the first advert need not wait for that.
-        events.serve(runDir);
         control = ControlServer.open(
                 runDir,
                 ControlCommands.handlers(views, () -> config, engine, swarm, peers, probes, alerts, this::reload));
@@ -368,7 +366,6 @@ public final class Agent {
         }
         trackers.apply(next.vrrp());
         notifier.replaceHooks(NotifyHooks.bySubject(next));
-        events.retainSubjects(NotifyHooks.bySubject(next).keySet());
         events.writeTo(next.vrrp().fifo());
         alerts.apply(next.alerts());
         applySwarmAndPeers(next);
@@ -427,11 +424,6 @@ public final class Agent {
         }
         alerts.close();
         events.close();
-        try {
-            Files.deleteIfExists(RunDir.eventSocket(runDir.path()));
-        } catch (IOException e) {
-            LOG.warn("The event socket can't be removed: {}", RunDir.reason(e));
-        }
         statusFeed.close();
         if (http != null) {
             http.close();
@@ -542,7 +534,6 @@ public final class Agent {
                             reloadsRefused.get(),
                             LogSetup.dropped(),
                             events.fifoLost(),
-                            events.socketLost(),
                             isHttpOpen(),
                             streams.refusals()),
                     instances.get().stream()

@@ -29,17 +29,12 @@ import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.net.UnixDomainSocketAddress;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -123,27 +118,16 @@ class AgentTest {
     }
 
     @Test
-    void theEventSocketAndTheFifoTellOfEveryTransitionUpToTheLast() throws Exception {
+    void theFifoReportsEveryTransitionUpToTheLast() throws Exception {
         Path fifo = folder.resolve("fifo");
         Files.writeString(file, read(file) + "holdfast.vrrp.notify.fifo = \"" + fifo + "\"\n");
         agent.reload();
-        Path socket = folder.resolve("run/events.sock");
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
-                .isEqualTo("rw-------");
-        try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket));
-                BufferedReader lines = new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8))) {
-            assertThat(lines.readLine()).contains("\"name\":\"VI_1\",\"state\":\"BACKUP\",\"priority\":100");
-            engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
-            assertThat(lines.readLine()).contains("\"name\":\"VI_1\",\"state\":\"MASTER\",\"priority\":100");
-            try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
-                assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER 100");
-                agent.stop();
-                assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" STOP 100");
-            }
-            assertThat(lines.readLine()).contains("\"name\":\"VI_1\",\"state\":\"STOP\",\"priority\":100");
-            assertThat(lines.readLine()).isNull();
+        engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
+        try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
+            assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER 100");
+            agent.stop();
+            assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" STOP 100");
         }
-        assertThat(socket).doesNotExist();
     }
 
     @Test

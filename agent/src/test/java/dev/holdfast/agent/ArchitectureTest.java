@@ -60,8 +60,7 @@ class ArchitectureTest {
                         "dev.holdfast.vrrp.engine..",
                         "dev.holdfast.peer..",
                         "dev.holdfast.agent.http..",
-                        "dev.holdfast.agent.control..",
-                        "dev.holdfast.agent.notify.."),
+                        "dev.holdfast.agent.control.."),
                 noClasses()
                         .that()
                         .resideInAPackage("dev.holdfast.agent..")

@@ -88,8 +88,7 @@ public final class Keywords {
     private static final String RELOAD = "a reload happens on HUP, at once, and a wrong file changes nothing";
     private static final String PEERS_ONLY = "unicast.peers-only; without it adverts from any sender are accepted";
     private static final String HOOKS = "the hook of that name (notify: any) and its user";
-    private static final String PRIORITY_CHANGES =
-            "notify-priority-changes; the FIFO and the event socket use keepalived's format";
+    private static final String PRIORITY_CHANGES = "notify-priority-changes; the FIFO uses keepalived's format";
     private static final String NO_BFD = "there is no BFD; adverts of 10 ms and more are possible with version 3";
     private static final String NO_TABLE_NAMES = "table names are read from /etc/iproute2";
     private static final String NO_STATIC =
@@ -305,7 +304,7 @@ public final class Keywords {
         leftOut(
                 all,
                 GLOBAL_DEFS,
-                "the FIFO gets only transitions; a new client of the event socket first gets the current states",
+                "the FIFO gets only transitions; the file /run/holdfast/state has the current states",
                 "fifo_write_vrrp_states_on_reload");
         leftOut(all, GLOBAL_DEFS, LVS, "lvs_notify_fifo", "lvs_notify_fifo_script");
         leftOut(

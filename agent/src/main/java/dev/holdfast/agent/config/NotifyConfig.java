@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param fault started on entering FAULT
  * @param stop started when the instance is stopped
  * @param longestWait how long after its transition a hook waits for the previous hook, 0..1 h; then both run
- * @param priorityChanges whether the event streams also report changes of the effective priority
+ * @param priorityChanges whether the FIFO also reports changes of the effective priority
  * @param rivalGone started on a MASTER after another MASTER has given way
  */
 public record NotifyConfig(

@@ -56,11 +56,6 @@ public final class RunDir implements Closeable {
         return folder.resolve("status.sock");
     }
 
-    /** The event socket's path within a run-dir. */
-    public static Path eventSocket(Path folder) {
-        return folder.resolve("events.sock");
-    }
-
     /**
      * Opens a socket that only this user may connect to, replacing one that a killed agent left. Creates it in a
      * private directory and then moves it, so other users never have access.

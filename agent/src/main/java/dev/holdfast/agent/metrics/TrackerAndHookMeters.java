@@ -49,10 +49,8 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
         counter(
                 registry,
                 "holdfast.notify.events.lost",
-                "Transitions that a reader missed",
-                status -> Stream.of(
-                        row(status.process().fifoEventsLost(), "sink", "fifo"),
-                        row(status.process().socketEventsLost(), "sink", "socket")));
+                "Transitions that the reader of the FIFO missed",
+                status -> one(status.process().fifoEventsLost()));
     }
 
     /** The trackers that have a result. */

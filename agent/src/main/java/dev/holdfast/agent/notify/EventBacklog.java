@@ -1,12 +1,11 @@
 package dev.holdfast.agent.notify;
 
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
 
 /**
- * The event queue of one reader. A full queue drops its oldest event, so the latest state always arrives. The next
+ * The event queue of the FIFO. A full queue drops its oldest event, so the latest state always arrives. The next
  * entry carries the number of dropped events.
  */
 final class EventBacklog {
@@ -15,11 +14,11 @@ final class EventBacklog {
      *
      * @param lostBefore how many events were dropped right before this one
      */
-    record Entry(long lostBefore, StampedEvent event) {}
+    record Entry(long lostBefore, NotifyEvent event) {}
 
     private final int capacity;
     private final Runnable onDrop;
-    private final Deque<StampedEvent> waiting = new ArrayDeque<>();
+    private final Deque<NotifyEvent> waiting = new ArrayDeque<>();
     private long dropped;
     private boolean closed;
 
@@ -34,7 +33,7 @@ final class EventBacklog {
     }
 
     /** Returns at once. */
-    synchronized void add(StampedEvent event) {
+    synchronized void add(NotifyEvent event) {
         if (closed) {
             return;
         }
@@ -60,16 +59,9 @@ final class EventBacklog {
         return Optional.of(entry);
     }
 
-    synchronized boolean isEmpty() {
-        return waiting.isEmpty();
-    }
-
     /** Stops accepting events. */
     synchronized void close() {
         closed = true;
         notifyAll();
     }
-
-    /** An event and its time. */
-    record StampedEvent(Instant time, NotifyEvent event) {}
 }

@@ -4,7 +4,7 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import java.util.List;
 
 /**
- * An event for hooks and event streams.
+ * An event for hooks and the FIFO.
  *
  * @param kind instance or group
  * @param name the instance's name, or the sync group's
@@ -20,7 +20,7 @@ public record NotifyEvent(Kind kind, String name, State state, int priority) {
 
     /**
      * The states that hooks see. STOP means that an instance went back to INIT. The last two are not transitions and
-     * appear only in the streams.
+     * appear only in the FIFO.
      */
     public enum State {
         MASTER,
@@ -31,11 +31,6 @@ public record NotifyEvent(Kind kind, String name, State state, int priority) {
         MASTER_PRIORITY,
         /** The effective priority of a BACKUP changed. */
         BACKUP_PRIORITY;
-
-        /** Whether the event is a state change. */
-        public boolean isTransition() {
-            return this != MASTER_PRIORITY && this != BACKUP_PRIORITY;
-        }
 
         /** Converts a protocol state. */
         public static State of(VrrpState state) {

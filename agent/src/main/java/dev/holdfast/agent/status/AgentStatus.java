@@ -98,7 +98,6 @@ public record AgentStatus(
      * @param reloadsRefused configurations that were wrong and changed nothing
      * @param logLinesDropped log lines that nobody read in time
      * @param fifoEventsLost transitions that nobody read from the FIFO in time
-     * @param socketEventsLost transitions that a reader of the event socket did not take in time
      * @param httpOpen whether HTTP listens
      * @param httpRefusals HTTP clients that did not get what they asked for, by reason; absent is zero
      */
@@ -107,7 +106,7 @@ public record AgentStatus(
             long reloadsRefused,
             long logLinesDropped,
             long fifoEventsLost,
-            long socketEventsLost,
+
             boolean httpOpen,
             Map<HttpRefusal, Long> httpRefusals) {
         /** Copies the map. */

@@ -12,7 +12,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs priority changes. If configured, also sends them to the event streams, like keepalived's notify_priority_changes. */
+/** Logs priority changes. If configured, also sends them to the FIFO, like keepalived's notify_priority_changes. */
 public final class PriorityLog {
     private static final Logger LOG = LoggerFactory.getLogger(PriorityLog.class);
 

@@ -246,7 +246,7 @@ class AgentMetricsTest {
                         true,
                         false),
                 AlertStatus.OFF,
-                new AgentStatus.ProcessCounters(1, 2, 3, 4, 5, true, Map.of(HttpRefusal.SLOW_READER, 6L)),
+                new AgentStatus.ProcessCounters(1, 2, 3, 4, true, Map.of(HttpRefusal.SLOW_READER, 6L)),
                 List.of());
     }
 

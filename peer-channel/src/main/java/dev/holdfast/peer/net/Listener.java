@@ -13,7 +13,6 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -67,11 +66,6 @@ public final class Listener implements AutoCloseable {
 
     public SocketAddress address() {
         return server.localAddress();
-    }
-
-    /** Waits until the present clients are gone, or the time is over. */
-    public void awaitClients(Duration limit) {
-        clients.newCloseFuture().awaitUninterruptibly(limit.toMillis());
     }
 
     /** Disconnects all clients. Afterwards the address is free. */
