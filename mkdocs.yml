@@ -68,6 +68,5 @@ nav:
       - glossary.md
   - Contributing:
       - contributing/design.md
-      - contributing/promises.md
       - contributing/trials.md
       - contributing/release.md

@@ -303,7 +303,7 @@ public final class Agent {
         });
     }
 
-    /** Two agents in one folder would overwrite each other's promises and state. Only healing and the channel need the lock. */
+    /** Two agents in one folder would overwrite each other's state. Only healing and the channel need the lock. */
     private void lockState(HoldfastConfig wanted) throws IOException {
         if (stateLock != null || !(wanted.swarm().enabled() || wanted.peers().isOn())) {
             return;

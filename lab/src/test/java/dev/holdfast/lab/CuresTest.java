@@ -186,7 +186,7 @@ class CuresTest {
         SwarmTrial.run(
                 "a task crashes without a leader",
                 lab,
-                Setup.of(2).withWorkers(1).withPromises().withClient(),
+                Setup.of(2).withWorkers(1).withClient(),
                 trial -> {
                     Dockerd master = trial.manager(1);
                     Dockerd worker = trial.cluster().workers().getFirst();

@@ -58,17 +58,16 @@ class JoinTest {
     private static void awaitCluster(AgentProcess... agents) {
         for (AgentProcess agent : agents) {
             Await.untilEqual(
-                    "the members, connections, rows and confirmation on " + agent.host(),
+                    "the members, connections and rows on " + agent.host(),
                     SOON,
                     () -> {
                         JsonNode peers = agent.status().path("peers");
                         return List.of(
                                 peers.path("configured").asInt(),
                                 peers.path("connected").asInt(),
-                                peers.path("agents").size(),
-                                peers.path("confirmed").asBoolean());
+                                peers.path("agents").size());
                     },
-                    List.of(agents.length, agents.length - 1, agents.length - 1, true));
+                    List.of(agents.length, agents.length - 1, agents.length - 1));
         }
     }
 

@@ -49,7 +49,7 @@ final class LyingAgent {
             """.replace("%s", EVIL);
 
     private static final int PORT = 9652;
-    private static final long HUGE = PeerRequest.Promise.MAX_EPOCH;
+    private static final long HUGE = StateVersion.MAX_EPOCH;
     private static final Duration WITHIN = Duration.ofSeconds(1);
 
     private final String cluster;
@@ -125,11 +125,7 @@ final class LyingAgent {
     }
 
     private List<PeerRequest> requests() {
-        List<PeerRequest> lies = new ArrayList<>(List.of(
-                new PeerRequest.Report(report()),
-                new PeerRequest.Heal(),
-                new PeerRequest.Promise("liar", HUGE, HUGE - 1, "node", cluster, new StateVersion(HUGE, 0), 5),
-                new PeerRequest.Release("liar", 0, HUGE)));
+        List<PeerRequest> lies = new ArrayList<>(List.of(new PeerRequest.Report(report()), new PeerRequest.Heal()));
         managers.forEach(node -> lies.add(new PeerRequest.Tokens(cluster, node)));
         lies.add(new PeerRequest.Leaving());
         return lies;
@@ -152,7 +148,6 @@ final class LyingAgent {
                             new PeerReply.Word(
                                     new TaskAssignments("down", List.of(), List.of(), Map.of(), Map.of(), 5_000));
                         case PeerRequest.Inventory _ -> new PeerReply.Inventory(cluster, new SwarmObjects(List.of()));
-                        case PeerRequest.Promise _ -> new PeerReply.NotPromised("stale-copy", "\u001b[2Jlies", HUGE);
                         default -> new PeerReply.Done("");
                     });
         } catch (PeerCodec.UnreadableException e) {

@@ -30,7 +30,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SwarmMatrixSoakTest {
     private static final int LEADER_LOSSES = 20;
-    private static final String POLICY_QUORUM = ", policy quorum";
     /** What an agent holds unless it is told otherwise. */
     private static final Duration USUAL_HOLD = Duration.ofSeconds(30);
 
@@ -192,48 +191,44 @@ class SwarmMatrixSoakTest {
     /** m2 has dropped its copy for that of m1, which tells m3 that its own copy is old. */
     @Test
     void aHealerThatIsLostIsWaitedFor(Lab lab) throws Exception {
-        SwarmTrial.run(
-                "the healer is lost while the others return", lab, Setup.of(3).withPromises(), trial -> {
-                    Dockerd healer = trial.manager(1);
-                    Dockerd last = trial.manager(3);
-                    trial.managers().forEach(engine -> trial.configure(engine, "heal.policy = guarded"));
-                    // A service that is missing without m1 would make a force due after the hold.
-                    trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "pause"));
-                    Swarm.createService(healer, "single", 1);
-                    trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "active"));
-                    trial.giveForcesTheirTime();
-                    QuorumLoss.loseForGood(trial, trial.managersBut(List.of(healer)));
-                    trial.configure(last, "heal { policy = guarded, patience = 10m }");
-                    Swarm.createSecret(healer, "later", "made after the force");
-                    trial.manager(2).host().link().mend();
-                    Await.until(
-                            "m2 to drop its copy",
-                            SwarmTrial.REUNION,
-                            () -> !trial.manager(2)
-                                    .get("/info")
-                                    .at("/Swarm/ControlAvailable")
-                                    .asBoolean(true));
-                    trial.agent(healer).process().kill();
-                    healer.kill();
-                    trial.agent(trial.manager(2)).awaitSwarmState("WORKER", SwarmTrial.RAFT);
-                    trial.agent(trial.manager(2)).reload(withLowestPriority(trial.manager(2)));
-                    last.host().link().mend();
-                    Await.until(
-                            "m3 to wait for the newer copy, or to force",
-                            SwarmTrial.REUNION,
-                            () -> trial.cluster().forceCalls() > 1
-                                    || trial.agent(last)
-                                            .command("heal", "status")
-                                            .contains("newer-copy-away"));
-                    // Meanwhile m2 may try to join m1, and break. Its agent then needs two minutes to join again.
-                    SwarmTrial.pass(Duration.ofMinutes(1));
-                    trial.assertForces(1);
-                    trial.powerOn(List.of(healer));
-                    trial.assertKept(trial.cluster().awaitWhole(SwarmTrial.REUNION.plus(SwarmTrial.REUNION)));
-                    assertThat(Swarm.secrets(trial.cluster().awaitWhole(SwarmTrial.RAFT)))
-                            .contains("later");
-                    trial.assertForces(1);
-                });
+        SwarmTrial.run("the healer is lost while the others return", lab, Setup.of(3), trial -> {
+            Dockerd healer = trial.manager(1);
+            Dockerd last = trial.manager(3);
+            // A service that is missing without m1 would make a force due after the hold.
+            trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "pause"));
+            Swarm.createService(healer, "single", 1);
+            trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "active"));
+            trial.giveForcesTheirTime();
+            QuorumLoss.loseForGood(trial, trial.managersBut(List.of(healer)));
+            trial.configure(last, "heal.patience = 10m");
+            Swarm.createSecret(healer, "later", "made after the force");
+            trial.manager(2).host().link().mend();
+            Await.until(
+                    "m2 to drop its copy",
+                    SwarmTrial.REUNION,
+                    () -> !trial.manager(2)
+                            .get("/info")
+                            .at("/Swarm/ControlAvailable")
+                            .asBoolean(true));
+            trial.agent(healer).process().kill();
+            healer.kill();
+            trial.agent(trial.manager(2)).awaitSwarmState("WORKER", SwarmTrial.RAFT);
+            trial.agent(trial.manager(2)).reload(withLowestPriority(trial.manager(2)));
+            last.host().link().mend();
+            Await.until(
+                    "m3 to wait for the newer copy, or to force",
+                    SwarmTrial.REUNION,
+                    () -> trial.cluster().forceCalls() > 1
+                            || trial.agent(last).command("heal", "status").contains("newer-copy-away"));
+            // Meanwhile m2 may try to join m1, and break. Its agent then needs two minutes to join again.
+            SwarmTrial.pass(Duration.ofMinutes(1));
+            trial.assertForces(1);
+            trial.powerOn(List.of(healer));
+            trial.assertKept(trial.cluster().awaitWhole(SwarmTrial.REUNION.plus(SwarmTrial.REUNION)));
+            assertThat(Swarm.secrets(trial.cluster().awaitWhole(SwarmTrial.RAFT)))
+                    .contains("later");
+            trial.assertForces(1);
+        });
     }
 
     private static void setAvailability(Dockerd manager, Dockerd node, String availability) {
@@ -248,42 +243,35 @@ class SwarmMatrixSoakTest {
     /** Neither host can know of the other's force. */
     @Test
     void twoHostsThatHealedInTurnBecomeOneSwarm(Lab lab) throws Exception {
-        SwarmTrial.run(
-                "each host heals while the other is away", lab, Setup.of(2).withPromises(), trial -> {
-                    Dockerd first = trial.manager(1);
-                    Dockerd second = trial.manager(2);
-                    trial.managers().forEach(engine -> trial.configure(engine, "heal.policy = guarded"));
-                    QuorumLoss.loseForGood(trial, List.of(second));
-                    Await.until(
-                            "m1 to finish healing",
-                            SwarmTrial.RAFT,
-                            () -> first.host().read("state/memory.json").matches("(?s).*\"epoch\" ?: ?1.*"));
-                    first.docker(
-                            "node",
-                            "update",
-                            "--label-add",
-                            "disk=ssd",
-                            first.host().name());
-                    trial.agent(first).process().kill();
-                    first.kill();
-                    QuorumLoss.awaitHealed(trial, second, second.host().link().mend());
-                    trial.powerOn(List.of(first));
-                    SwarmCluster.awaitLeader(List.of(first), SwarmTrial.RAFT);
-                    Await.until(
-                            "the label to keep both copies",
-                            SwarmTrial.REUNION,
-                            () -> trial.managers().stream()
-                                    .anyMatch(engine -> trial.agent(engine)
-                                            .tryCommand("heal", "status")
-                                            .out()
-                                            .contains("they differ in node")));
-                    first.docker(
-                            "node", "update", "--label-rm", "disk", first.host().name());
-                    Instant both = Instant.now();
-                    trial.assertKept(trial.cluster().awaitWhole(SwarmTrial.REUNION.plus(SwarmTrial.RAFT)));
-                    trial.took("whole", both);
-                    trial.assertForces(2);
-                });
+        SwarmTrial.run("each host heals while the other is away", lab, Setup.of(2), trial -> {
+            Dockerd first = trial.manager(1);
+            Dockerd second = trial.manager(2);
+            QuorumLoss.loseForGood(trial, List.of(second));
+            Await.until(
+                    "m1 to finish healing",
+                    SwarmTrial.RAFT,
+                    () -> first.host().read("state/memory.json").matches("(?s).*\"epoch\" ?: ?1.*"));
+            first.docker(
+                    "node", "update", "--label-add", "disk=ssd", first.host().name());
+            trial.agent(first).process().kill();
+            first.kill();
+            QuorumLoss.awaitHealed(trial, second, second.host().link().mend());
+            trial.powerOn(List.of(first));
+            SwarmCluster.awaitLeader(List.of(first), SwarmTrial.RAFT);
+            Await.until(
+                    "the label to keep both copies",
+                    SwarmTrial.REUNION,
+                    () -> trial.managers().stream()
+                            .anyMatch(engine -> trial.agent(engine)
+                                    .tryCommand("heal", "status")
+                                    .out()
+                                    .contains("they differ in node")));
+            first.docker("node", "update", "--label-rm", "disk", first.host().name());
+            Instant both = Instant.now();
+            trial.assertKept(trial.cluster().awaitWhole(SwarmTrial.REUNION.plus(SwarmTrial.RAFT)));
+            trial.took("whole", both);
+            trial.assertForces(2);
+        });
     }
 
     /** Three time-outs would take 84 s. */
@@ -388,39 +376,10 @@ class SwarmMatrixSoakTest {
         run(partition.toString(), lab, Setup.of(partition.managers()), partition);
     }
 
-    static Stream<PromisedPartition> promisedPartitions() {
-        return PromisedPartition.all();
-    }
-
-    @ParameterizedTest(name = "{0}")
-    @MethodSource("promisedPartitions")
-    void nothingIsLostInAPartitionUnderPolicyQuorum(PromisedPartition partition, Lab lab) throws Exception {
-        run(
-                partition.toString(),
-                lab,
-                Setup.of(partition.managers()).withWorkers(partition.workers()).withPromises(),
-                partition);
-    }
-
-    @ParameterizedTest(name = "{0}")
-    @EnumSource(SickNetwork.class)
-    void aSickNetworkLeavesOneLeaderUnderPolicyQuorum(SickNetwork network, Lab lab) throws Exception {
-        run(network.text + POLICY_QUORUM, lab, Setup.of(3).withPromises(), network);
-    }
-
-    @Test
-    void whereMostAgentsAreLeftALostQuorumIsHealedUnderPolicyQuorum(Lab lab) throws Exception {
-        run(
-                "quorum lost, hosts return " + QuorumLoss.AT_ONCE.text + POLICY_QUORUM,
-                lab,
-                Setup.of(3).withWorkers(2).withPromises(),
-                QuorumLoss.AT_ONCE);
-    }
-
     @ParameterizedTest(name = "{0}")
     @EnumSource(SickManager.class)
     void aManagerThatCantTakePartComesBackByItself(SickManager sick, Lab lab) throws Exception {
-        SwarmTrial.run(sick.text, lab, Setup.of(3).withPromises(), sick);
+        SwarmTrial.run(sick.text, lab, Setup.of(3), sick);
     }
 
     /** With rejoin off, the agent can only print the commands. */

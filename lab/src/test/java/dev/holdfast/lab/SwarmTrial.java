@@ -34,44 +34,32 @@ final class SwarmTrial {
      *
      * @param hold of healing
      * @param proxies whether somebody stands between each agent and its engine: {@link #proxy}
-     * @param promises whether a force needs the promises of most agents: policy {@code quorum}
      * @param served whether there are services that talk to each other, and a client that lives from them
      * @param restarts whether each agent can restart its engine, as on a host with systemd
      */
-    record Setup(
-            int managers,
-            int workers,
-            Duration hold,
-            boolean proxies,
-            boolean promises,
-            boolean served,
-            boolean restarts) {
+    record Setup(int managers, int workers, Duration hold, boolean proxies, boolean served, boolean restarts) {
         static Setup of(int managers) {
-            return new Setup(managers, 0, Duration.ofSeconds(5), false, false, false, false);
+            return new Setup(managers, 0, Duration.ofSeconds(5), false, false, false);
         }
 
         Setup withWorkers(int count) {
-            return new Setup(managers, count, hold, proxies, promises, served, restarts);
+            return new Setup(managers, count, hold, proxies, served, restarts);
         }
 
         Setup withHold(Duration time) {
-            return new Setup(managers, workers, time, proxies, promises, served, restarts);
+            return new Setup(managers, workers, time, proxies, served, restarts);
         }
 
         Setup withProxies() {
-            return new Setup(managers, workers, hold, true, promises, served, restarts);
-        }
-
-        Setup withPromises() {
-            return new Setup(managers, workers, hold, proxies, true, served, restarts);
+            return new Setup(managers, workers, hold, true, served, restarts);
         }
 
         Setup withClient() {
-            return new Setup(managers, workers, hold, proxies, promises, true, restarts);
+            return new Setup(managers, workers, hold, proxies, true, restarts);
         }
 
         Setup withRestarts() {
-            return new Setup(managers, workers, hold, proxies, promises, served, true);
+            return new Setup(managers, workers, hold, proxies, served, true);
         }
     }
 
@@ -233,7 +221,7 @@ final class SwarmTrial {
                   }
                   swarm {
                 docker-host = "%s"
-                heal { policy = %s, hold = %ds, boot-grace = %ds, patience = 0s, backoff.max = 5s }
+                heal { hold = %ds, boot-grace = %ds, patience = 0s, backoff.max = 5s }
                 %s
                 %s
               }
@@ -241,7 +229,6 @@ final class SwarmTrial {
             """.formatted(
                         secondMaster == null ? "" : secondInstance(engine),
                         setup.proxies() ? proxy(engine).url() : engine.url(),
-                        setup.promises() ? "quorum" : "guarded",
                         setup.hold().toSeconds(),
                         BOOT_GRACE.toSeconds(),
                         setup.restarts() ? engine.restartSetting() : "",

@@ -99,9 +99,7 @@ public final class Cli {
         commands.put("heal status", new HealStatusCommand(output));
         commands.put("heal observe", new HealPolicyCommand(output, "observe", "Only watches the Swarm."));
         commands.put("heal guarded", new HealPolicyCommand(output, "guarded", "Heals once every witness answers."));
-        commands.put(
-                "heal quorum",
-                new HealPolicyCommand(output, "quorum", "Heals only when a majority of the agents agrees."));
+
         commands.put("heal now", new HealNowCommand(output));
         commands.put("completion bash", new CompletionCommand(output, this::root));
     }

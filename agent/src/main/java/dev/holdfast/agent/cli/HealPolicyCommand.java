@@ -10,7 +10,7 @@ import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast heal observe}, {@code guarded} and {@code quorum}: sets the policy of the running agent. */
+/** {@code holdfast heal observe} and {@code guarded}: sets the policy of the running agent. */
 record HealPolicyCommand(Output output, String policy, String description) implements Subcommand {
     /** The request may wait for a poll, which takes up to 30 s if Docker hangs. */
     private static final Duration TIMEOUT = Duration.ofSeconds(100);

@@ -46,10 +46,7 @@ public final class ControlCommands {
     public record Address(String address) {}
 
     /** The arguments of {@code forget}. */
-    public record Forget(String host, boolean force) {}
-
-    /** Whether a majority has confirmed it, and whether the configuration names the agents. */
-    public record Forgotten(boolean confirmed, boolean fixed) {}
+    public record Forget(String host) {}
 
     /** The result of {@code reload}. With faults, nothing has changed. */
     public record Reloaded(List<String> faults, List<String> warnings) {
@@ -97,17 +94,10 @@ public final class ControlCommands {
                 Handler.of(
                         HandoverHandler.Request.class,
                         new HandoverHandler(engine::handOver, peers::announceHandOver)::handle));
-        commands.put(
-                "forget",
-                Handler.of(
-                        Forget.class,
-                        request -> new Forgotten(
-                                peers.membership()
-                                        .forget(
-                                                request.host(),
-                                                config.get().vrrp().nodes(),
-                                                request.force()),
-                                !config.get().peers().agents().isEmpty())));
+        commands.put("forget", Handler.of(Forget.class, request -> {
+            peers.membership().forget(request.host(), config.get().vrrp().nodes());
+            return new ControlServer.Empty();
+        }));
         commands.put("sign", _ -> {
             if (config.get().peers().signAdverts() == HoldfastConfig.SignAdverts.NEVER) {
                 throw new ControlException("the configuration says peers.sign-adverts = never");

@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code holdfast heal …}, on the agent's side. */
 public final class HealCommandHandler {
-    /** The policies that a command may set. Only the configuration can set {@code eager}. */
-    private static final List<HealMode> SETTABLE_POLICIES =
-            List.of(HealMode.OBSERVE, HealMode.GUARDED, HealMode.QUORUM);
 
     private static final int JOURNAL_LINES = 8;
     private static final Duration JOURNAL_TIMEOUT = Duration.ofSeconds(2);
@@ -86,12 +83,8 @@ public final class HealCommandHandler {
 
     private SwarmReport setPolicy(Policy request) throws ControlException {
         HealMode mode = LabelledEnum.parse(HealMode.class, request.policy());
-        if (mode == null || !SETTABLE_POLICIES.contains(mode)) {
-            throw new ControlException("the policy must be one of "
-                    + String.join(
-                            ", ",
-                            SETTABLE_POLICIES.stream().map(HealMode::label).toList())
-                    + "; eager can only be set in the configuration");
+        if (mode == null) {
+            throw new ControlException("the policy must be observe or guarded");
         }
         Reconciler loop = requireHealer();
         loop.tell(new Observation.PolicySet(mode));

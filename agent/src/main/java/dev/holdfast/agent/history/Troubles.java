@@ -172,7 +172,7 @@ final class Troubles {
             see(Kind.QUORUM_LOST, QUORUM, "the Swarm has lost its quorum, as far as " + self + " can see", age, hold);
             refusal(round.plan(Rules.FORCE));
             // A host that is cut off would miss all that runs elsewhere.
-            if (world.settings().heal().askedWitnesses().stream().allMatch(witness -> answers(witness, world))) {
+            if (world.settings().heal().effectiveWitnesses().stream().allMatch(witness -> answers(witness, world))) {
                 lack(
                         Outage.of(world, world.engine().leaderSeen()).missing(),
                         sinceLoss().orElse(sight.now().since(world.engine().leaderSeen())),

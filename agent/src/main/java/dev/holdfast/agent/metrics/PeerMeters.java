@@ -12,7 +12,7 @@ final class PeerMeters extends SnapshotMeters<PeersStatus> {
         gauge(
                 registry,
                 "holdfast.peers.configured",
-                "Agents that count for a majority, this one included",
+                "Members of the cluster, this one included",
                 peers -> one(peers.configured()));
         gauge(
                 registry,

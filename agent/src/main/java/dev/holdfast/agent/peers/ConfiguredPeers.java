@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  * The addresses of the other agents, and the number of agents. Those of {@code peers.agents} count, or else the
  * members.
  *
- * @param counting the other agents that count for a majority
+ * @param counting the other agents that are members
  * @param found other possible agents, which can be asked but do not count
  * @param configured how many agents count, this one included
  * @param members the other members
@@ -54,7 +54,7 @@ record ConfiguredPeers(
         counting.removeIf(isSelf);
         Set<InetSocketAddress> found = new LinkedHashSet<>(ofMembers);
         // A seed may have another address by now. It is only needed to find the others.
-        if (members.isEmpty() || list.entries().stream().noneMatch(Member::confirmed)) {
+        if (members.isEmpty()) {
             found.addAll(config.seeds());
         }
         found.addAll(withPort(others, port));

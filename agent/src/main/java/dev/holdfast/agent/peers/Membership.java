@@ -14,12 +14,10 @@ import dev.holdfast.swarm.host.StateFolder;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -99,19 +97,7 @@ public final class Membership {
     synchronized void round(Surroundings now, Member.Details own, MemberList.Signing signing) {
         around = now;
         heard.keySet().retainAll(now.connected());
-        MemberList next = list().describe(now.self(), own).atLeast(signing).finishSigning();
-        // Two new hosts must not confirm a list of their own before they have met the cluster.
-        boolean metCluster = next.entries().stream().anyMatch(Member::confirmed)
-                || Stream.concat(now.seeds().stream(), now.routers().stream()).allMatch(next::knows);
-        if (!next.confirmed() && metCluster) {
-            String version = next.version();
-            Set<String> holders = new HashSet<>(heard.keySet());
-            holders.removeIf(agent ->
-                    !heard.getOrDefault(agent, MemberList.EMPTY).version().equals(version));
-            holders.add(now.self());
-            next = next.confirmedBy(holders);
-        }
-        store(next);
+        store(list().describe(now.self(), own).atLeast(signing).finishSigning());
     }
 
     /** {@return whether an agent is known to have the current list} */
@@ -139,23 +125,14 @@ public final class Membership {
                 .toList();
     }
 
-    /** {@return what names the members in a vote; empty while no majority may be counted} */
-    synchronized Optional<String> electorate() {
-        return saved && list().confirmed() && list().has(around.self())
-                ? Optional.of(StateFolder.checksum(list().version()))
-                : Optional.empty();
-    }
-
     /**
      * Removes a host that is gone.
      *
      * @param host its name or address
      * @param named the hosts that the priorities name
-     * @param force confirms the list without a majority
-     * @return whether the agents that run are enough to confirm it
      * @throws ControlException if it is unknown, or still runs
      */
-    public synchronized boolean forget(String host, Set<String> named, boolean force) throws ControlException {
+    public synchronized void forget(String host, Set<String> named) throws ControlException {
         Endpoint endpoint = Endpoint.parse(host, PeersConfig.PORT);
         InetAddress address = endpoint == null ? null : endpoint.address();
         MemberList next = list();
@@ -181,8 +158,7 @@ public final class Membership {
         if (running().contains(name)) {
             throw new ControlException("host-runs: stop Holdfast on " + name + " first, and forget it on another host");
         }
-        store(force ? next.forget(name).confirm() : next.forget(name));
-        return list().confirmedBy(Set.copyOf(running())).confirmed();
+        store(next.forget(name));
     }
 
     /**

@@ -21,7 +21,6 @@ import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Hosts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -64,9 +63,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     /** Short, because shutdown waits for it. */
     private static final Duration GOODBYE_TIMEOUT = Duration.ofMillis(500);
-
-    private static final PeerReply MEMBERS_DIFFER = new PeerReply.NotPromised(
-            Reason.PEERS_DIFFER.label(), "a change of members has not reached a majority, or not both agents", 0);
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerMessenger.class);
 
@@ -124,7 +120,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     /** What a round knows without a survey. */
     private record Cluster(Settings settings, MemberList list, List<PeerState> peers) {
         boolean isWhole() {
-            return list.confirmed() && !peers.isEmpty() && peers.stream().allMatch(PeerState::connected);
+            return !peers.isEmpty() && peers.stream().allMatch(PeerState::connected);
         }
     }
 
@@ -392,12 +388,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
         PeerReply reply;
         try {
-            reply = request instanceof PeerRequest.Promise promise && countsMembers()
-                    ? membership
-                            .electorate()
-                            .map(members -> exchange(agent, new PeerRequest.Vote(members, promise), timeout))
-                            .orElse(MEMBERS_DIFFER)
-                    : exchange(agent, request, timeout);
+            reply = exchange(agent, request, timeout);
         } catch (RuntimeException e) {
             LOG.error("Peers: a request to {} failed", agent, e);
             reply = new PeerReply.NoAnswer("failed: " + e);
@@ -477,11 +468,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 wake.release();
                 yield reply;
             }
-            case PeerRequest.Vote(String members, PeerRequest.Promise promise) ->
-                countsMembers() && membership.electorate().equals(Optional.of(members))
-                        ? requestHandler.answer(from, promise)
-                        : MEMBERS_DIFFER;
-            case PeerRequest.Promise _ when countsMembers() -> MEMBERS_DIFFER;
             default -> requestHandler.answer(from, request);
         };
     }
@@ -521,7 +507,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 requests.all(),
                 counters.all().entrySet().stream()
                         .collect(Collectors.toMap(each -> each.getKey().label(), Map.Entry::getValue)),
-                !countsMembers() || known.configured() < 2 || membership.list().confirmed(),
                 current.config().signAdverts() == HoldfastConfig.SignAdverts.AUTO
                         && membership.list().signing() != MemberList.Signing.REQUIRED);
     }

@@ -29,7 +29,7 @@ final class PeerStatusRows {
         Map<String, PeersStatus.Peer> rows = new TreeMap<>();
         states.stream()
 
-                // Prefer an address that counts for a majority, then one that is connected.
+                // Prefer a member's address, then one that is connected.
                 .sorted(Comparator.comparing((PeerState state) -> !counting.contains(state.address()))
                         .thenComparing(state -> !state.connected()))
                 .forEach(state -> {

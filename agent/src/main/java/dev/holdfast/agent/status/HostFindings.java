@@ -3,7 +3,6 @@ package dev.holdfast.agent.status;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -106,16 +105,6 @@ public final class HostFindings {
                     "adverts",
                     "adverts need no signature yet, so any device on the network can take the address",
                     "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have run holdfast join");
-        }
-        if (!peers.confirmed()
-                && status.swarm()
-                        .filter(swarm -> swarm.round().world().settings().heal().mode() == HealMode.QUORUM)
-                        .isPresent()) {
-            add(
-                    Code.MEMBERS_UNCONFIRMED,
-                    "members",
-                    "too few hosts have confirmed the last change of members, so policy quorum does not heal",
-                    "sudo holdfast forget --force HOST   # only if all silent hosts stay off; otherwise start them");
         }
     }
 

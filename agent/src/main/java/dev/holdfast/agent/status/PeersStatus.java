@@ -10,11 +10,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param on whether there is a channel
  * @param detail where it listens, or why it does not, or why there is none
- * @param configured how many agents count for a majority, this one included; 0 if nobody is named
+ * @param configured how many agents are members, this one included; 0 if nobody is named
  * @param peers the others that are configured, found or heard
  * @param requests what was asked of others: by type, and by result {@code answered}, {@code refused} or {@code no-answer}
  * @param refused what was refused, by reason
- * @param confirmed false while a change of members lacks a majority
  * @param awaitsSigning whether {@code holdfast sign} is still to be run, or to finish
  */
 public record PeersStatus(
@@ -24,7 +23,6 @@ public record PeersStatus(
         @JsonProperty("agents") List<Peer> peers,
         Map<String, Map<String, Long>> requests,
         Map<String, Long> refused,
-        boolean confirmed,
         boolean awaitsSigning) {
     /** What an agent without a secret can't do. */
     public static final String LACKS =
@@ -37,7 +35,7 @@ public record PeersStatus(
 
     /** There is no channel. */
     public static final PeersStatus OFF = new PeersStatus(
-            false, "no secret is configured (holdfast.peers.secret)", 0, List.of(), Map.of(), Map.of(), true, false);
+            false, "no secret is configured (holdfast.peers.secret)", 0, List.of(), Map.of(), Map.of(), false);
 
     /** Copies the collections. */
     public PeersStatus {
@@ -51,7 +49,7 @@ public record PeersStatus(
      *
      * @param name empty before it was ever reached
      * @param address where it is asked; empty if only its reports are known
-     * @param counts whether it counts for a majority
+     * @param counts whether it is a member
      * @param connected whether it can be asked now
      * @param heardSecondsAgo when it last reported; null if it never did
      * @param master whether it said it is MASTER

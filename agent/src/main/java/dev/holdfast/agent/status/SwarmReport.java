@@ -266,7 +266,7 @@ public record SwarmReport(
                 world.memory().foreignForce(),
                 healing.results(Action.FORCE),
                 refusals.keySet().stream().collect(Collectors.toMap(Reason::label, refusals::get)),
-                world.settings().heal().askedWitnesses().stream()
+                world.settings().heal().effectiveWitnesses().stream()
                         .flatMap(witness -> world.answer(new Question.AskWitness(witness)).stream())
                         .map(Asked::of)
                         .toList(),

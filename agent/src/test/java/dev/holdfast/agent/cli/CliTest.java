@@ -66,7 +66,6 @@ class CliTest {
                     import                          | FILE
                     heal                            | a command is missing
                     heal force                      | force
-                    heal eager                      | eager
                     status --watch --json           | --watch does not work with --json
                     completion                      | a command is missing
                     init                            | --vip ADDRESS[/PREFIX] is missing
@@ -261,7 +260,6 @@ class CliTest {
                 "heal status --json",
                 "heal observe",
                 "heal guarded",
-                "heal quorum",
                 "heal now",
                 "heal now --yes"
             })

@@ -49,7 +49,7 @@ class JoinPlanTest {
     @CsvSource({"c.lan, 120", "d, 110"})
     void sharedSettingsAreCopiedAndThoseOfOneHostAreNot(String name, int priority, @TempDir Path folder)
             throws Exception {
-        Files.writeString(folder.resolve("more.conf"), "holdfast.swarm.heal.policy = quorum");
+        Files.writeString(folder.resolve("more.conf"), "holdfast.swarm.heal.policy = observe");
         Path file = Files.writeString(folder.resolve("holdfast.conf"), """
                 include "more.conf"
                 holdfast {
@@ -71,7 +71,7 @@ class JoinPlanTest {
                 .settings(SharedSettings.parse(sent), name, Optional.empty(), Optional.empty())
                 .load();
         InstanceSpec spec = own.vrrp().specs().getFirst();
-        assertThat(own.swarm().heal().mode()).isEqualTo(HealMode.QUORUM);
+        assertThat(own.swarm().heal().mode()).isEqualTo(HealMode.OBSERVE);
         assertThat(own.peers().listen().getPort()).isEqualTo(9000);
         assertThat(spec.interfaceName()).isEqualTo("enp1s0");
         assertThat(spec.priority()).isEqualTo(priority);

@@ -243,7 +243,6 @@ class AgentMetricsTest {
                                 new PeersStatus.Peer("", "10.0.0.3:9652", true, false, null, false, "", "", false)),
                         Map.of("report", Map.of("answered", 7L)),
                         Map.of(PeerRefusal.WRONG_SECRET.label(), 8L),
-                        true,
                         false),
                 AlertStatus.OFF,
                 new AgentStatus.ProcessCounters(1, 2, 3, 4, true, Map.of(HttpRefusal.SLOW_READER, 6L)),

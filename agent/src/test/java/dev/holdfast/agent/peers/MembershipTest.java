@@ -49,28 +49,25 @@ class MembershipTest {
     }
 
     @Test
-    void aRouterThatIsNoMemberHoldsUpSigningAndTheFirstListUntilItIsForgotten() throws ControlException {
+    void aRouterThatIsNoMemberHoldsUpSigningUntilItIsForgotten() throws ControlException {
         Membership members = started(OLD);
         members.merge("b", members.list().join("b", at(2)));
         assertThatThrownBy(members::sign).hasMessageStartingWith("host-silent: b");
         round(members, Set.of("b"), Set.of(THIRD));
         assertThatThrownBy(members::sign).hasMessageStartingWith("not-joined: 10.0.0.3");
-        assertThat(members.electorate()).isEmpty();
 
-        members.forget("10.0.0.3", Set.of(), false);
+        members.forget("10.0.0.3", Set.of());
         members.sign();
         assertThat(members.list().signing()).isEqualTo(MemberList.Signing.STARTED);
     }
 
     @Test
-    void aMinorityCountsItsShorterListOnlyByForce() throws ControlException {
+    void onlyASilentMemberCanBeForgottenAndThatIsSaved() throws ControlException {
         Membership members = started(OLD);
-        members.merge("b", members.list().join("b", at(2)).join("c", at(3)).confirm());
-        assertThatThrownBy(() -> members.forget("x", Set.of(), false)).hasMessageStartingWith("unknown-host");
-        assertThatThrownBy(() -> members.forget("a", Set.of(), true)).hasMessageStartingWith("host-runs");
-        assertThat(members.forget("10.0.0.3", Set.of(), false)).isFalse();
-        assertThat(started(OLD).electorate()).isEmpty();
-        assertThat(members.forget("c", Set.of(), true)).isTrue();
-        assertThat(started(OLD).electorate()).isPresent();
+        members.merge("b", members.list().join("b", at(2)).join("c", at(3)));
+        assertThatThrownBy(() -> members.forget("x", Set.of())).hasMessageStartingWith("unknown-host");
+        assertThatThrownBy(() -> members.forget("a", Set.of())).hasMessageStartingWith("host-runs");
+        members.forget("10.0.0.3", Set.of());
+        assertThat(started(OLD).list().members()).extracting(Member::name).containsExactly("a", "b");
     }
 }

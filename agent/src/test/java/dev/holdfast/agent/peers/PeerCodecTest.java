@@ -85,8 +85,6 @@ class PeerCodecTest {
                         ForceNews.NONE,
                         0)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
-                new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
-                new PeerRequest.Release("book", 6, 8),
                 new PeerRequest.Heal(),
                 new PeerRequest.WhatIf(
                         new Loss(Set.of("m2"), Set.of("b"), Set.of("gateway"), Set.of(), Set.of("a")), false, "a"),
@@ -103,8 +101,6 @@ class PeerCodecTest {
                 new PeerReply.Report(REPORT),
                 new PeerReply.Forecast(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST, "why", 30, null, null),
                 new PeerReply.Reached(true),
-                new PeerReply.Promised(8, "node", true),
-                new PeerReply.NotPromised("stale-copy", "", 9),
                 new PeerReply.Done("no leader"),
                 new PeerReply.Standing("cluster", new NodeStatus(NodeStatus.Kind.LIMBO, false)),
                 new PeerReply.Tokens(new Secret("S"), List.of(new Endpoint("10.0.0.1", 2377))),

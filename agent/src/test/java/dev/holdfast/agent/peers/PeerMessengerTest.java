@@ -286,43 +286,6 @@ class PeerMessengerTest {
         await().during(Duration.ofSeconds(3)).atMost(SOON).until(() -> link.configured() == 2);
     }
 
-    @Test
-    void onlyAgentsWithTheSameConfirmedMembersAreAskedForAPromise() {
-        for (int i = 0; i < NAMES.size(); i++) {
-            links.get(i)
-                    .apply(
-                            NAMES.get(i),
-                            new PeersConfig(
-                                    addresses.get(i),
-                                    List.of(SECRET),
-                                    List.of(),
-                                    addresses,
-                                    HoldfastConfig.SignAdverts.AUTO),
-                            List.of(),
-                            Set.of());
-        }
-        PeerMessenger a = links.getFirst();
-        PeerRequest.Promise promise = new PeerRequest.Promise("id", 1, 0, "node", "", StateVersion.NONE, 3);
-        // Here, healing answers every request with this refusal.
-        await().atMost(SOON).untilAsserted(() -> {
-            assertThat(a.configured()).isEqualTo(3);
-            assertThat(a.ask("b", promise, SOON).objection()).startsWith("unknown-request");
-        });
-        assertThat(a.ask("b", new PeerRequest.Vote("other members", promise), SOON)
-                        .objection())
-                .startsWith("peers-differ");
-
-        // Three hosts that never answer: the three that do are no majority any more.
-        MemberList more = memberships.get("a").list();
-        for (int port = 1; port <= 3; port++) {
-            more = more.join("new" + port, new Loopback(port).follow(more));
-        }
-        memberships.get("a").merge("c", more);
-        await().atMost(SOON).until(() -> links.get(1).configured() == 6);
-        assertThat(a.ask("b", promise, SOON).objection()).startsWith("peers-differ");
-        assertThat(a.status().confirmed()).isFalse();
-    }
-
     private List<String> left() {
         return links.get(0).hosts().all().stream()
                 .filter(host -> host.left() != null)

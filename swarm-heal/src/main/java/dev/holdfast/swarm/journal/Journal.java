@@ -52,14 +52,24 @@ public final class Journal {
 
     private boolean writeFailed;
 
-    /** @param recorded gets each form of each call, first those of earlier runs */
+    /** @param recorded gets each form of each call, except those that {@link #load} returns */
     public Journal(StateFolder folder, HealClock clock, Consumer<History.Entry> recorded) {
         this.folder = folder;
         this.clock = clock;
         this.recorded = recorded;
     }
 
-    /** {@return whether a call could be recorded now} The first success reads the calls of earlier runs. */
+    /** {@return the calls of earlier runs} It writes nothing. If the files can't be read, {@link #check} reports that and tries again. */
+    public synchronized History load() {
+        try {
+            history = read();
+            return history;
+        } catch (IOException _) {
+            return History.EMPTY;
+        }
+    }
+
+    /** {@return whether a call could be recorded now} It reads the calls of earlier runs if {@link #load} has not. */
     public synchronized Storage check() {
         try {
             if (history == null) {

@@ -14,9 +14,7 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rule;
 import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
-import dev.holdfast.swarm.core.world.Votes;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.sense.JoinAccess;
@@ -27,7 +25,6 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -47,17 +44,13 @@ final class Executor {
     /** How long a force may take to show this node as leader. */
     private static final Duration VERIFY_WITHIN = Duration.ofSeconds(60);
 
-    private static final Duration WATCHDOG_RETRY = Duration.ofSeconds(30);
-
     private final Ports ports;
     private final Gate gate;
     private final CurrentWorld world;
     private final Senses senses;
     private final Journal journal;
-    private final Voting voting;
 
-    Executor(Ports ports, Gate gate, CurrentWorld world, Senses senses, Journal journal, Voting voting) {
-        this.voting = voting;
+    Executor(Ports ports, Gate gate, CurrentWorld world, Senses senses, Journal journal) {
         this.ports = ports;
         this.gate = gate;
         this.world = world;
@@ -65,23 +58,23 @@ final class Executor {
         this.journal = journal;
     }
 
-    /** Carries out what the gate has admitted. Blocks, for some minutes at most. {@return how it ended; empty if it could not begin} */
-    Optional<History.Entry> run(Rule rule, Plan.Act admitted) {
+    /** Carries out what the gate has admitted. Blocks, for some minutes at most. {@return how it ended} */
+    History.Entry run(Rule rule, Plan.Act admitted) {
         HostGateway.Watchdog started = _ -> {};
         try {
-            // It takes seconds, so it comes before the vote and the last look, which both expire.
+            // It takes seconds, so it comes before the last look, which expires.
             started = pins(admitted).isEmpty() ? started : ports.host().startPinWatchdog();
         } catch (IOException | RuntimeException e) {
             if (admitted.reason() != Reason.ORDERED) {
                 Plan.Refuse refusal =
                         new Plan.Refuse(Reason.NO_PIN_WATCHDOG, e.getMessage() + "; holdfast heal now does without it");
-                world.tell(new Observation.Voted(
-                        new Votes.Denial(refusal, ports.clock().moment().plus(WATCHDOG_RETRY))));
-                return Optional.empty();
+                History.Entry entry = History.Entry.begin(
+                        ports.random().nextLong(), admitted, ports.clock().moment());
+                return journal.end(entry, Result.CANCELLED, refusal.withLabel());
             }
         }
         try (HostGateway.Watchdog watchdog = started) {
-            return voting.around(admitted, () -> run(rule, admitted, watchdog));
+            return run(rule, admitted, watchdog);
         }
     }
 
@@ -140,13 +133,10 @@ final class Executor {
             World now = world.get();
             Plan plan = gate.decide(rule, now);
             if (plan instanceof Plan.Act act && act.sameAs(entry.act())) {
-                if (!act.call().equals(entry.call())) {
-                    entry = journal.amend(entry, act);
-                } else if (!voting.lacksEpoch(act)) {
+                if (act.call().equals(entry.call())) {
                     return act;
-                } else if (voting.markEpoch(act) instanceof Plan.Refuse refusal) {
-                    return refusal;
                 }
+                entry = journal.amend(entry, act);
             } else if (plan.reason() == Reason.STALE_EVIDENCE) {
                 senses.askAll(Gate.stale(entry.act(), rule, now));
             } else if (plan instanceof Plan.Wait wait

@@ -57,7 +57,6 @@ public final class Reconciler {
     private final Journal journal;
     private final Senses senses;
     private final Executor executor;
-    private final Voting voting;
     private final Orders orders;
     private final DroppedChanges dropped;
     private final Decisions decisions;
@@ -67,7 +66,7 @@ public final class Reconciler {
     private volatile Map.@Nullable Entry<Rules, Plan.Act> slot;
 
     /**
-     * Reads the memory of earlier runs.
+     * Reads the memory and the journal of earlier runs.
      *
      * @param wake asks for a round; must not block
      */
@@ -79,10 +78,11 @@ public final class Reconciler {
         this.saved = Objects.requireNonNullElse(ports.folder().loadOrNull(MEMORY_FILE, Memory.class), Memory.EMPTY);
         this.world = new CurrentWorld(World.start(ports.clock().moment(), settings, saved), ports, wake, listener);
         this.journal = new Journal(ports.folder(), ports.clock(), entry -> world.tell(new Observation.Recorded(entry)));
+        // Without its earlier calls, the first poll after a crash would take this agent's force for a foreign one.
+        journal.load().entries().forEach(entry -> world.apply(new Observation.Recorded(entry)));
         this.senses = new Senses(ports, new Sensors(ports, journal), world);
-        this.voting = new Voting(ports, world);
         this.orders = new Orders(ports.clock(), gate, world, senses, journal);
-        this.executor = new Executor(ports, gate, world, senses, journal, voting);
+        this.executor = new Executor(ports, gate, world, senses, journal);
         this.dropped = new DroppedChanges(ports, world, senses, journal);
         this.decisions = new Decisions(journal, listener, saved);
     }
@@ -92,23 +92,20 @@ public final class Reconciler {
         // Read first: only then has the world the end of the last call.
         boolean free = slot == null;
         followServices();
-        Round round = decide();
+        Round round = round();
         world.apply(round.planned());
         Moment now = round.world().now();
         Moment next = senses.askWhatIsDue(round, now.plus(MAX_PAUSE));
         for (Rules rule : Rules.values()) {
-            if (round.plan(rule) instanceof Plan.Act act && free && voting.isReadyFor(act)) {
+            if (round.plan(rule) instanceof Plan.Act act && free) {
                 free = false;
                 execute(rule, act);
             } else if (round.plan(rule) instanceof Plan.Wait wait && now.isBefore(wait.until())) {
                 next = Moment.earlier(next, wait.until());
             }
         }
-        if (free) {
-            voting.tidy(round.world());
-        }
         try {
-            decisions.tell(Voting.shown(round));
+            decisions.tell(round);
         } catch (RuntimeException e) {
             listener.failed(e);
         }
@@ -130,7 +127,7 @@ public final class Reconciler {
         slot = Map.entry(rule, act);
         ports.threads().start(() -> {
             try {
-                executor.run(rule, act).ifPresent(listener::acted);
+                listener.acted(executor.run(rule, act));
             } finally {
                 slot = null;
                 wake.run();
@@ -169,10 +166,7 @@ public final class Reconciler {
 
     /** {@return the world and the plans of this moment} A rule whose call is under way keeps its plan. */
     public Round round() {
-        return Voting.shown(decide());
-    }
 
-    private Round decide() {
         Map.Entry<Rules, Plan.Act> busy = slot;
         Round round = Round.of(world.get(), gate);
         return busy == null ? round : round.with(busy.getKey(), busy.getValue());
@@ -201,8 +195,6 @@ public final class Reconciler {
     /** Answers another agent, within about two seconds. What it wants done becomes an observation for the rules. */
     public PeerReply answer(String from, PeerRequest request) {
         return switch (request) {
-            case PeerRequest.Promise promise -> voting.promise(from, promise);
-            case PeerRequest.Release release -> voting.release(from, release);
             case PeerRequest.WhatIf question -> {
                 senses.ask(new Question.Disk());
                 yield Forecasts.of(world.get(), question, gate);

@@ -395,7 +395,10 @@ class ReconcilerTest {
         });
         rig.run(20).loseLeader().run(120);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.heard).contains("refuse no-pin-watchdog");
+        assertThat(rig.loop.world().history().entries().getLast()).satisfies(force -> {
+            assertThat(force.result()).isEqualTo(Result.CANCELLED);
+            assertThat(force.answer()).contains("no-pin-watchdog");
+        });
         rig.methods.put("startPinWatchdog", works);
         beforeTheEngineActs(() -> assertThat(rig.watched).containsExactly(new Call.Tie("db", "db", "host1")));
         assertThat(rig.run(60).forced).hasSize(1);

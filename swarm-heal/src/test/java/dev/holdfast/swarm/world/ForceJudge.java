@@ -83,11 +83,9 @@ final class ForceJudge {
         return !holds ? NEVER : before == NEVER ? now : before;
     }
 
-    /** {@return whether this host must doubt that it stands where the others are} Promises need no witness: they hold wherever it stands. */
+    /** {@return whether this host must doubt that it stands where the others are} */
     private boolean isDoubtful(Host host) {
-        return scenario.promises()
-                || scenario.asked() != scenario.swarm()
-                || !world.networks.linked(scenario.asked(), host.id, 0);
+        return scenario.asked() != scenario.swarm() || !world.networks.linked(scenario.asked(), host.id, 0);
     }
 
     private boolean couldKnowOfQuorum(Host host, boolean doubts) {
@@ -202,8 +200,7 @@ final class ForceJudge {
     /** {@return what is left to heal; null if nothing} */
     Harm unhealed() {
         // After three forces in vain a healer must pause. Replicas with their own data leave the force to a person.
-        if (scenario.promises()
-                || world.engines.stream().anyMatch(engine -> engine.failedForces >= 3)
+        if (world.engines.stream().anyMatch(engine -> engine.failedForces >= 3)
                 || scenario.services().stream()
                         .anyMatch(service -> service.hasData() && Bits.count(service.hosts()) > 1)) {
             return null;

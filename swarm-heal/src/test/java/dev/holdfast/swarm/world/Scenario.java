@@ -21,7 +21,6 @@ import java.util.stream.Collectors;
  * @param gateway the network of the gateway, the witness that is asked unless one is configured
  * @param witness the network of a configured witness, 0 if none is
  * @param channel the network on which agents talk, 0 if they do not
- * @param promises whether the policy is {@code quorum}, and not {@code guarded}
  * @param addresses the virtual addresses
  */
 public record Scenario(
@@ -33,7 +32,6 @@ public record Scenario(
         int gateway,
         int witness,
         int channel,
-        boolean promises,
         List<Address> addresses,
         List<Service> services,
         Set<Trait> traits,
@@ -134,7 +132,6 @@ public record Scenario(
                 gateway,
                 witness,
                 channel,
-                promises,
                 addresses,
                 services,
                 Set.copyOf(changed),
@@ -152,7 +149,6 @@ public record Scenario(
                 gateway,
                 swarm,
                 channel == 0 ? swarm : channel,
-                promises,
                 addresses,
                 services,
                 traits,
@@ -165,19 +161,7 @@ public record Scenario(
 
     private Scenario with(long aSeed, int aChannel, List<Address> some, List<Service> tasks, List<Fault> happens) {
         return new Scenario(
-                aSeed,
-                managers,
-                workers,
-                networks,
-                swarm,
-                gateway,
-                witness,
-                aChannel,
-                promises && aChannel != 0,
-                some,
-                tasks,
-                traits,
-                happens);
+                aSeed, managers, workers, networks, swarm, gateway, witness, aChannel, some, tasks, traits, happens);
     }
 
     /** Without this host and what happens to it; those after it move up. */
@@ -191,7 +175,6 @@ public record Scenario(
                 gateway,
                 witness,
                 channel,
-                promises,
                 addresses.stream()
                         .map(a -> new Address(a.network(), Math.min(hosts() - 1, moved(a.first(), gone))))
                         .toList(),
@@ -229,7 +212,6 @@ public record Scenario(
                 merged.applyAsInt(gateway),
                 merged.applyAsInt(witness),
                 merged.applyAsInt(channel),
-                promises,
                 addresses.stream()
                         .map(a -> new Address(merged.applyAsInt(a.network()), a.first()))
                         .toList(),
@@ -245,10 +227,8 @@ public record Scenario(
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder();
-        text.append(
-                "world seed=%d managers=%d workers=%d networks=%d swarm=%d gateway=%d witness=%d channel=%d promises=%d"
-                        .formatted(
-                                seed, managers, workers, networks, swarm, gateway, witness, channel, promises ? 1 : 0));
+        text.append("world seed=%d managers=%d workers=%d networks=%d swarm=%d gateway=%d witness=%d channel=%d"
+                .formatted(seed, managers, workers, networks, swarm, gateway, witness, channel));
         addresses.forEach(a -> text.append("\naddress network=%d first=%d".formatted(a.network(), a.first())));
         services.forEach(s -> text.append("\nservice %s hosts=%s".formatted(s.kind(), digits(s.hosts()))));
         traits.stream().sorted().forEach(trait -> text.append("\nwith ").append(trait));
@@ -297,7 +277,6 @@ public record Scenario(
                 value(world, "gateway"),
                 value(world, "witness"),
                 value(world, "channel"),
-                value(world, "promises") == 1,
                 addresses,
                 services,
                 traits,

@@ -25,28 +25,25 @@ public final class Scenarios {
     }
 
     /** {@return the scenario of this seed, always the same} */
-    public static Scenario of(long seed, boolean promises) {
+    public static Scenario of(long seed) {
         Scenarios maker = new Scenarios(seed);
-        return maker.complicate(seed % 2 == 0 ? maker.sureToHeal(seed, promises) : maker.make(seed, promises));
+        return maker.complicate(seed % 2 == 0 ? maker.sureToHeal(seed) : maker.make(seed));
     }
 
     /** {@return the same with faults of hosts and networks only, and without data} */
-    static Scenario plain(long seed, boolean promises) {
-        return new Scenarios(seed).make(seed, promises);
+    static Scenario plain(long seed) {
+        return new Scenarios(seed).make(seed);
     }
 
     /** A small cluster that loses most managers and a service, and gets them back. The other faults come while it recovers. */
-    private Scenario sureToHeal(long seed, boolean promises) {
+    private Scenario sureToHeal(long seed) {
         managers = List.of(2, 3, 3, 3, 5).get(random.nextInt(5));
         hosts = managers + random.nextInt(3) % 2;
         networks = 1;
         List<Fault> faults = new ArrayList<>();
         for (int host = managers / 2 + 1; host <= managers; host++) {
-            // Promises take a majority of living agents.
-            Kind kind = promises
-                    ? Kind.ENGINE
-                    : List.of(Kind.POWER, Kind.POWER, Kind.CARD, Kind.CARD, Kind.ENGINE)
-                            .get(random.nextInt(5));
+            Kind kind = List.of(Kind.POWER, Kind.POWER, Kind.CARD, Kind.CARD, Kind.ENGINE)
+                    .get(random.nextInt(5));
             faults.add(new Fault(
                     kind,
                     20 + random.nextInt(10),
@@ -68,7 +65,6 @@ public final class Scenarios {
                 1,
                 0,
                 1,
-                promises,
                 List.of(new Scenario.Address(1, host()), new Scenario.Address(1, host())),
                 List.of(new Scenario.Service(Bits.of(managers), Scenario.Service.Kind.STATELESS)),
                 Set.of(),
@@ -106,7 +102,7 @@ public final class Scenarios {
                 .withFaults(faults);
     }
 
-    private Scenario make(long seed, boolean promises) {
+    private Scenario make(long seed) {
         // Three and five are what people have.
         managers = List.of(2, 3, 3, 3, 4, 5, 5, 5, 6, 7).get(random.nextInt(10));
         int workers = Math.max(0, random.nextInt(5) - 2);
@@ -115,7 +111,7 @@ public final class Scenarios {
         int swarm = network();
         int gateway = network();
         int witness = random.nextInt(3) == 0 ? 0 : swarm;
-        int channel = promises || random.nextBoolean() ? network() : 0;
+        int channel = random.nextBoolean() ? network() : 0;
         List<Scenario.Address> addresses = new ArrayList<>();
         for (int i = random.nextInt(3); i >= 0; i--) {
             addresses.add(new Scenario.Address(network(), host()));
@@ -147,8 +143,8 @@ public final class Scenarios {
         }
         faults.sort(Comparator.comparingInt(Fault::at));
         return new Scenario(
-                seed, managers, workers, networks, swarm, gateway, witness, channel, promises, addresses, services,
-                Set.of(), faults);
+                seed, managers, workers, networks, swarm, gateway, witness, channel, addresses, services, Set.of(),
+                faults);
     }
 
     /** At least half of the managers fail within half a minute. */

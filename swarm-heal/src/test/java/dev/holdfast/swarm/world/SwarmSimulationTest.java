@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,12 +28,9 @@ class SwarmSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("holdfast.simulation.schedules", USUAL);
     private static final Setup GUARDED = Setup.of(HealMode.GUARDED);
 
-    /** The worlds behind the figures in docs/contributing/trials.md. */
-    private static final int COMPARED = 2_000;
-
     /** What chance seldom brings: an overruled majority that must join again, and a node that stays stopped. */
     private static final List<String> RARE = List.of("""
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 with LIMBO
                 with STANDALONE
@@ -43,7 +39,7 @@ class SwarmSimulationTest {
                 PAIR at=20 lasts=130 host=1 other=3 network=1
                 CONFIG at=90 lasts=400 host=2
                 """, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 with DEAD_NETWORKS
                 with CRASHES
@@ -55,13 +51,13 @@ class SwarmSimulationTest {
     enum Found {
         /** The gateway answers on another network than the one that failed. */
         SWARM_NETWORK_OF_MASTER_FAILS("""
-                world seed=1 managers=3 workers=0 networks=2 swarm=1 gateway=2 witness=0 channel=0 promises=0
+                world seed=1 managers=3 workers=0 networks=2 swarm=1 gateway=2 witness=0 channel=0
                 address network=2 first=1
                 CARD at=30 lasts=99999 host=1 network=1
                 """),
         /** Both survivors have a virtual address. */
         TWO_MASTERS("""
-                world seed=1 managers=4 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                world seed=1 managers=4 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0
                 address network=1 first=1
                 address network=1 first=2
                 POWER at=30 lasts=99999 host=3
@@ -69,7 +65,7 @@ class SwarmSimulationTest {
                 """),
         /** The same, and they tell each other what they see. */
         TWO_MASTERS_THAT_TALK("""
-                world seed=1 managers=5 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=5 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 address network=1 first=2
                 POWER at=30 lasts=99999 host=3
@@ -78,7 +74,7 @@ class SwarmSimulationTest {
                 """),
         /** Another host heals while the MASTER stands still, and its clock with it. */
         MASTER_WAKES_UP("""
-                world seed=1 managers=4 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                world seed=1 managers=4 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0
                 address network=1 first=1
                 POWER at=30 lasts=99999 host=3
                 POWER at=30 lasts=99999 host=4
@@ -86,14 +82,14 @@ class SwarmSimulationTest {
                 """),
         /** The other manager returns while the last notes before the force are being written. */
         SLOW_DISK("""
-                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0
                 address network=1 first=1
                 SLOW_DISK at=0 lasts=99999 host=1
                 POWER at=30 lasts=75 host=2
                 """),
         /** A MASTER hears again just while the other one forces. */
         DEAF_UNTIL_THE_FORCE("""
-                world seed=3 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                world seed=3 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0
                 address network=1 first=1
                 address network=1 first=2
                 CARD at=36 lasts=99999 host=2 network=1
@@ -102,7 +98,7 @@ class SwarmSimulationTest {
                 """),
         /** A service is at home again, on a manager that stays outside of raft. */
         PIN_IN_LIMBO("""
-                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0
                 address network=1 first=1
                 service VOLUME hosts=2
                 with LIMBO
@@ -111,7 +107,7 @@ class SwarmSimulationTest {
                 """),
         /** The port of a manager's old entry answers, because the same host has joined again. */
         OLD_ENTRY_ANSWERS("""
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=2
                 REJOINED at=20 lasts=99999 host=2
                 REJOINED at=21 lasts=99999 host=1
@@ -119,7 +115,7 @@ class SwarmSimulationTest {
                 """),
         /** A task moves while the later MASTER has no power. */
         TASK_MOVED_UNSEEN("""
-                world seed=30066 managers=4 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                world seed=30066 managers=4 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=0
                 address network=1 first=2
                 address network=1 first=5
                 service STATELESS hosts=3
@@ -139,22 +135,17 @@ class SwarmSimulationTest {
 
     @Test
     void noWorldComesToHarm() {
-        Worlds worlds = playAll(HealMode.GUARDED, SCHEDULES);
+        Worlds worlds = playAll(SCHEDULES);
         if (FIRST == 1 && SCHEDULES >= USUAL) {
             Set<Action> made = EnumSet.copyOf(worlds.calls.keySet());
             for (int seed = 1; seed <= 60 && made.size() < Action.values().length; seed++) {
                 for (String rare : RARE) {
                     Scenario world = Scenario.parse(rare).withSeed(seed);
-                    made.addAll(play(_ -> world, 1, HealMode.GUARDED).calls.keySet());
+                    made.addAll(play(_ -> world, 1).calls.keySet());
                 }
             }
             assertThat(made).contains(Action.values());
         }
-    }
-
-    @Test
-    void promisesNeedNoWitness() {
-        playAll(HealMode.QUORUM, Math.max(1, SCHEDULES / 4));
     }
 
     @ParameterizedTest
@@ -174,7 +165,7 @@ class SwarmSimulationTest {
     @ParameterizedTest
     @ValueSource(longs = {3047, 5604})
     void aCureThatWasOnlyAnnouncedDoesNotCount(long seed) {
-        assertThat(Worlds.harm(Scenarios.of(seed, false), GUARDED)).isNull();
+        assertThat(Worlds.harm(Scenarios.of(seed), GUARDED)).isNull();
     }
 
     /** The agent ends for good around its force, and a worker could take the services of both managers. */
@@ -183,7 +174,7 @@ class SwarmSimulationTest {
         int byWatchdog = 0;
         for (int seed = 1; seed <= 12; seed++) {
             Scenario scenario = Scenario.parse("""
-                    world seed=1 managers=2 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                    world seed=1 managers=2 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=1
                     address network=1 first=1
                     service VOLUME hosts=1
                     service VOLUME hosts=2
@@ -201,13 +192,13 @@ class SwarmSimulationTest {
     /** The MASTER has no engine. Two hosts report the same version, and only one has the last change. */
     @Test
     void theHostWithTheLastChangeIsAskedToHeal() {
-        assertThat(Worlds.harm(Scenarios.of(10773, false), GUARDED)).isNull();
+        assertThat(Worlds.harm(Scenarios.of(10773), GUARDED)).isNull();
     }
 
     /** An agent dies while its node is stopped, and another host heals before it is back. */
     @Test
     void anAgentHearsTheOthersBeforeItStartsItsNode() {
-        assertThat(Worlds.harm(Scenarios.of(201356, false), GUARDED)).isNull();
+        assertThat(Worlds.harm(Scenarios.of(201356), GUARDED)).isNull();
     }
 
     /** Each once came to harm. */
@@ -221,13 +212,13 @@ class SwarmSimulationTest {
             435276, a host with a stopped node is cut off from the others' new quorum
             """)
     void aWorldThatWasMendedStaysSo(long seed, String story) {
-        assertThat(Worlds.harm(Scenarios.of(seed, false), GUARDED)).as(story).isNull();
+        assertThat(Worlds.harm(Scenarios.of(seed), GUARDED)).as(story).isNull();
     }
 
     @Test
     void aWorldIsTheSameEachTime() {
         for (long seed = 1; seed <= 5; seed++) {
-            Scenario scenario = Scenarios.of(seed, false);
+            Scenario scenario = Scenarios.of(seed);
             assertThat(Worlds.story(Scenario.parse(scenario.toString()), GUARDED))
                     .isEqualTo(Worlds.story(scenario, GUARDED));
         }
@@ -237,7 +228,7 @@ class SwarmSimulationTest {
     enum Unchecked {
         /** A join that hangs is given up at once. */
         GRACE(Kind.HASTY, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 with LIMBO
                 with GOOD_CHANNEL
@@ -247,7 +238,7 @@ class SwarmSimulationTest {
                 """),
         /** The old entry of a manager is demoted. */
         SWITCH(Kind.SWITCHED_OFF, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 with MANAGERS_OFF
                 REJOINED at=20 lasts=99999 host=2
@@ -255,7 +246,7 @@ class SwarmSimulationTest {
                 """),
         /** A link can't be removed, and the agent crashes between its tries. */
         LIMIT(Kind.OVER_LIMIT, """
-                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 with CRASHES
                 REFUSALS at=1 lasts=99999 host=1
@@ -264,7 +255,7 @@ class SwarmSimulationTest {
                 """),
         /** The others return while the host stands still, right after its last look. */
         FRESH(Kind.LIVING_QUORUM, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 SLOW_DISK at=70 lasts=99999 host=1
                 POWER at=20 lasts=65 host=2
@@ -273,7 +264,7 @@ class SwarmSimulationTest {
                 """),
         /** One of two managers restarts its engine. */
         QUORUM(Kind.QUORUM_COST, """
-                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 service STATELESS hosts=2
                 with INGRESS
@@ -283,7 +274,7 @@ class SwarmSimulationTest {
                 """),
         /** An engine is restarted after the pins of the force are gone. */
         DATA(Kind.PARTED_FROM_DATA, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 service STATELESS hosts=2
                 service VOLUME hosts=1
@@ -296,7 +287,7 @@ class SwarmSimulationTest {
                 """),
         /** Two hosts that have both forced once restart their engines together. */
         TURN(Kind.QUORUM_COST, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 service STATELESS hosts=2
                 with INGRESS
@@ -314,14 +305,14 @@ class SwarmSimulationTest {
                 """),
         /** The policy changes during the hold. */
         OBSERVE(Kind.NOT_OBSERVING, """
-                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 POWER at=20 lasts=99999 host=2
                 OBSERVE at=60 lasts=99999 host=1
                 """),
         /** A node leaves although the leader's agent can't pin its service. */
         CONSENT(Kind.PARTED_FROM_DATA, """
-                world seed=1 managers=4 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1 promises=0
+                world seed=1 managers=4 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
                 service VOLUME hosts=2
                 with LIMBO
@@ -353,15 +344,7 @@ class SwarmSimulationTest {
 
     @Test
     void aHealerThatNeverActsIsFound() {
-        firstWith(Kind.UNHEALED, seed -> Scenarios.plain(seed, false), Setup.of(HealMode.OBSERVE));
-    }
-
-    @Test
-    void aHealerThatAsksNoWitnessIsFound() {
-        firstWith(
-                Kind.LIVING_QUORUM,
-                Scenario.parse(Found.SWARM_NETWORK_OF_MASTER_FAILS.world)::withSeed,
-                Setup.of(HealMode.EAGER));
+        firstWith(Kind.UNHEALED, Scenarios::plain, Setup.of(HealMode.OBSERVE));
     }
 
     /** The two faults that this simulation was built for: two MASTERs, and a Swarm network that fails alone. */
@@ -389,21 +372,8 @@ class SwarmSimulationTest {
                         "no world shows " + harm + ", for example:\n" + Worlds.story(worlds.apply(1), spoilt)));
     }
 
-    /** The same worlds, all with the channel, under both policies. This is why the promises exist. */
-    @Test
-    @Tag("soak")
-    void promisesPreventHarmThatTheOtherConditionsDoNot() {
-        assertThat(wrongForces(HealMode.QUORUM)).isLessThan(wrongForces(HealMode.GUARDED));
-    }
-
-    /** Counts every harmful force, also those that the agent could not know better. */
-    private static int wrongForces(HealMode mode) {
-        Worlds worlds = Worlds.play(FIRST, COMPARED, seed -> Scenarios.plain(seed, true), Setup.of(mode));
-        return worlds.harmed.size() + worlds.excuses.getOrDefault(Excuse.HIDDEN_QUORUM, 0);
-    }
-
-    private static Worlds playAll(HealMode mode, int count) {
-        Worlds worlds = play(seed -> Scenarios.of(seed, mode == HealMode.QUORUM), count, mode);
+    private static Worlds playAll(int count) {
+        Worlds worlds = play(Scenarios::of, count);
         // Otherwise the worlds would prove nothing.
         assertThat(worlds.calls.getOrDefault(Action.FORCE, 0)).isGreaterThanOrEqualTo(count / 20);
         // How often an engine refuses is the scenarios' choice.
@@ -414,13 +384,13 @@ class SwarmSimulationTest {
     }
 
     /** Plays as many worlds, and fails with the story of the first that comes to harm. */
-    private static Worlds play(LongFunction<Scenario> scenarios, int count, HealMode mode) {
-        Worlds worlds = Worlds.play(FIRST, count, scenarios, Setup.of(mode));
+    private static Worlds play(LongFunction<Scenario> scenarios, int count) {
+        Worlds worlds = Worlds.play(FIRST, count, scenarios, GUARDED);
         assertThat(worlds.harmed.stream().map(Scenario::seed).toList())
                 .as(() ->
                         "The smallest world that shows the first harm:%n%s%nAgain: -Dholdfast.simulation.seed=%d -Dholdfast.simulation.schedules=1"
                                 .formatted(
-                                        Worlds.explain(worlds.harmed.getFirst(), Setup.of(mode)),
+                                        Worlds.explain(worlds.harmed.getFirst(), GUARDED),
                                         worlds.harmed.getFirst().seed()))
                 .isEmpty();
         return worlds;

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * All arithmetic of majorities, of managers as of agents.
+ * The arithmetic of a majority of managers.
  *
  * @param members how many may vote
  * @param votes how many of them do

@@ -55,9 +55,4 @@ public record HealConfig(
     public List<Witness> effectiveWitnesses() {
         return witnesses.isEmpty() ? List.of(new Witness.Gateway()) : witnesses;
     }
-
-    /** {@return the witnesses that a force needs under this policy} */
-    public List<Witness> askedWitnesses() {
-        return mode == HealMode.EAGER ? List.of() : effectiveWitnesses();
-    }
 }

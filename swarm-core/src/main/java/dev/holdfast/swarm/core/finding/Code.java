@@ -13,8 +13,6 @@ public enum Code {
     ADVERTS_REFUSED(Severity.ERROR, Scope.HOST),
     /** The hosts share a secret, but still accept adverts from anybody. */
     ADVERTS_UNSIGNED(Severity.WARNING),
-    /** A change of members lacks a majority, so policy quorum can't heal. */
-    MEMBERS_UNCONFIRMED(Severity.WARNING),
     /** NAT changes the source of another host's adverts, so they are refused. */
     ADVERTS_REWRITTEN(Severity.ERROR, Scope.HOST),
     /** No host holds the address. */

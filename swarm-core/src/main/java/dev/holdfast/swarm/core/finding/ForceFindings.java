@@ -93,10 +93,6 @@ public final class ForceFindings {
             case AUTOLOCK -> "If you can do without the lock: docker swarm update --autolock=false";
             case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ELSEWHERE, WITNESS_SILENT ->
                 "Set swarm.heal.witnesses to a device on the Swarm's network that is always on, such as the router.";
-            case PEER_CHANNEL_MISSING, PEERS_TOO_FEW ->
-                "Add hosts with holdfast join, or set swarm.heal.policy = guarded.";
-            case PROMISES_UNREADABLE ->
-                "While the Swarm has a leader, delete the file promises in the state folder and restart Holdfast.";
             default -> "Set swarm.advertise-address to a fixed address of this host.";
         };
     }

@@ -4,10 +4,10 @@ import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.data.Outage;
+import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -36,7 +36,6 @@ public final class Conditions {
             new NoManualRepairNeeded(),
             new LeaderLost(),
             new NobodySeesLeader(),
-            new AgentsCanPromise(),
             new NotAutolocked(),
             new AttemptsLeft(),
             new HoldElapsed(),
@@ -92,12 +91,7 @@ public final class Conditions {
 
     /** {@return what an order would override now; empty if a force is due anyway} */
     public static List<Plan> overruled(World world) {
-        List<Plan> overruled = new ArrayList<>(
-                objections(world, OverridableCondition.class::isInstance).toList());
-        if (world.settings().heal().mode() == HealMode.QUORUM) {
-            overruled.add(new Plan.Refuse(Reason.POLICY_QUORUM, ""));
-        }
-        return List.copyOf(overruled);
+        return objections(world, OverridableCondition.class::isInstance).toList();
     }
 
     /** {@return every condition with its result, in order} */
@@ -126,6 +120,8 @@ public final class Conditions {
         return new Plan.Act(
                 new Call.Force(
                         new ForceRequest(address, port, world.cluster()),
+                        world.nodeId(),
+                        nextEpoch(world),
                         before,
                         StoppedTasks.here(world),
                         DataCheck.pinsForForce(world)),
@@ -133,13 +129,18 @@ public final class Conditions {
                 evidence + "; advertising " + address.getHostAddress());
     }
 
+    /** A force gets a higher epoch than any that this host has had, so that forks can be told apart. */
+    private static long nextEpoch(World world) {
+        long seen =
+                Math.max(world.version().epoch(), world.memory().roles().own().epoch());
+        long forced = world.history().lastForce().map(Call.Force::epoch).orElse(0L);
+        return Math.min(1 + Math.max(seen, forced), StateVersion.MAX_EPOCH);
+    }
+
     /** Describes the evidence for a force. */
     private static String evidence(World world) {
         List<String> parts = new ArrayList<>(List.of(NoQuorumAlive.describeCounts(world)));
-        if (world.settings().heal().mode() == HealMode.EAGER) {
-            parts.add("no witness asked (policy eager)");
-        }
-        for (Witness witness : world.settings().heal().askedWitnesses()) {
+        for (Witness witness : world.settings().heal().effectiveWitnesses()) {
             world.answer(new Question.AskWitness(witness)).ifPresent(answer -> parts.add(answer.detail()));
         }
         parts.add(Outage.of(world, world.engine().leaderSeen()).text());

@@ -101,7 +101,7 @@ public final class Evidence {
 
     /** {@return the questions that show whether this host is cut off} */
     public static List<Question.AskWitness> witnesses(World world) {
-        return world.settings().heal().askedWitnesses().stream()
+        return world.settings().heal().effectiveWitnesses().stream()
                 .map(Question.AskWitness::new)
                 .toList();
     }

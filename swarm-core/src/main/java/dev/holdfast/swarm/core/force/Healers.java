@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -87,9 +86,8 @@ public final class Healers {
     }
 
     private static Optional<AgentReport> withNewerCopy(World world) {
-        if (!world.engine().is(SwarmState.NO_LEADER)
-                || world.settings().heal().mode() == HealMode.EAGER
-                || since(world).isEmpty()) {
+        if (!world.engine().is(SwarmState.NO_LEADER) || since(world).isEmpty()) {
+
             return Optional.empty();
         }
         return NewestCopyHere.newest(world)

@@ -2,13 +2,11 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Waiting;
@@ -18,29 +16,21 @@ import java.util.Comparator;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Only the survivor with the newest state may force, and only if it has not given another agent a promise. */
+/** Only the survivor with the newest state may force. */
 final class NewestCopyHere implements OverridableCondition {
-    /** How long a promise to another agent blocks a force, also under policies that need no promises. */
-    private static final Duration PROMISE_BLOCKS_FOR = Duration.ofSeconds(60);
 
     @Override
     public String sentence() {
-        return "No other agent has a newer state of the Swarm, or a promise to heal it.";
+        return "No other agent has a newer state of the Swarm.";
     }
 
     @Override
     public @Nullable Plan objection(World world) {
-        Plan newer = world.settings().heal().mode() == HealMode.EAGER
-                ? null
-                : newest(world)
-                        .map(host -> leaveTo(host, world))
-                        .or(() -> unfitWithNewerCopy(world))
-                        .or(() -> awayWithNewerCopy(world))
-                        .orElse(null);
-        Timed<String> holder = world.timers().votes().promises().holder();
-        return newer == null && holder != null && holder.seen().isWithin(PROMISE_BLOCKS_FOR, world.now())
-                ? new Plan.Refuse(Reason.PROMISE_OUTSTANDING, "to " + holder.value())
-                : newer;
+        return newest(world)
+                .map(host -> leaveTo(host, world))
+                .or(() -> unfitWithNewerCopy(world))
+                .or(() -> awayWithNewerCopy(world))
+                .orElse(null);
     }
 
     /** {@return the host with the newest copy, unless that is this one} This one wins a tie. */

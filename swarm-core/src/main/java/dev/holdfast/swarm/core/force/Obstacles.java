@@ -21,7 +21,7 @@ public final class Obstacles {
     private static final Duration STUCK_AFTER = Duration.ofMinutes(2);
 
     private static final List<Condition> OF_THIS_HOST =
-            List.of(new AgentsCanPromise(), new NotAutolocked(), new AddressToAdvertise(), new WitnessesAnswer());
+            List.of(new NotAutolocked(), new AddressToAdvertise(), new WitnessesAnswer());
 
     private Obstacles() {}
 

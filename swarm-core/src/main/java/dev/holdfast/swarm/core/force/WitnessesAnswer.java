@@ -17,7 +17,7 @@ final class WitnessesAnswer implements OverridableCondition {
 
     @Override
     public @Nullable Plan objection(World world) {
-        for (Witness witness : world.settings().heal().askedWitnesses()) {
+        for (Witness witness : world.settings().heal().effectiveWitnesses()) {
             Witness.Answer answer =
                     world.answer(new Question.AskWitness(witness)).orElse(null);
             if (answer == null) {

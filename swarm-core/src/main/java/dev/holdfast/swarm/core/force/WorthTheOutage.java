@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -24,7 +23,7 @@ final class WorthTheOutage implements OverridableCondition {
 
     @Override
     public @Nullable Plan objection(World world) {
-        if (!world.engine().is(SwarmState.NO_LEADER) || world.settings().heal().mode() == HealMode.EAGER) {
+        if (!world.engine().is(SwarmState.NO_LEADER)) {
             return null;
         }
         Outage outage = Outage.of(world, world.engine().leaderSeen());

@@ -12,10 +12,9 @@ import java.util.regex.Pattern;
  *
  * @param name its agent's name
  * @param generation grows when the host joins or is forgotten; odd while it is a member
- * @param confirmed whether a majority has stored this generation
  * @param revision grows when the host changes its details
  */
-public record Member(String name, long generation, boolean confirmed, long revision, Details details) {
+public record Member(String name, long generation, long revision, Details details) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,253}");
 
     /** The last step only breaks a tie, in the same way on every host. */
@@ -80,11 +79,6 @@ public record Member(String name, long generation, boolean confirmed, long revis
     }
 
     Member merge(Member other) {
-        Member newer = AGE.compare(this, other) >= 0 ? this : other;
-        return generation == other.generation && (confirmed || other.confirmed) ? newer.confirm() : newer;
-    }
-
-    Member confirm() {
-        return new Member(name, generation, true, revision, details);
+        return AGE.compare(this, other) >= 0 ? this : other;
     }
 }

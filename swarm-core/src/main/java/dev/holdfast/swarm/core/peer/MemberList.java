@@ -1,19 +1,15 @@
 package dev.holdfast.swarm.core.peer;
 
-import dev.holdfast.swarm.core.cluster.Quorum;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * The hosts of a cluster. Every agent keeps a copy and merges the others' into it, in any order. So one host can make a
- * change, also while others are away. Promises wait until the change is {@linkplain #confirmedBy confirmed};
- * {@code docs/contributing/promises.md} explains why. Pure.
+ * change, also while others are away. Pure.
  *
  * @param entries by name, with the forgotten hosts
  * @param signing never goes back
@@ -137,7 +133,7 @@ public record MemberList(List<Member> entries, Signing signing, List<AllowedAddr
         long generation = entry(name)
                 .map(old -> old.generation() + (old.present() ? 2 : 1))
                 .orElse(1L);
-        return with(new Member(name, generation, false, 0, details));
+        return with(new Member(name, generation, 0, details));
     }
 
     /** {@return the list with what a running agent says about itself} A forgotten host that runs is a member again. */
@@ -151,14 +147,14 @@ public record MemberList(List<Member> entries, Signing signing, List<AllowedAddr
         }
         return old.details().equals(details)
                 ? this
-                : with(new Member(name, old.generation(), old.confirmed(), old.revision() + 1, details));
+                : with(new Member(name, old.generation(), old.revision() + 1, details));
     }
 
     /** {@return the list without this member} */
     public MemberList forget(String name) {
         return entry(name)
                 .filter(Member::present)
-                .map(old -> with(new Member(name, old.generation() + 1, false, 0, old.details())))
+                .map(old -> with(new Member(name, old.generation() + 1, 0, old.details())))
                 .orElse(this);
     }
 
@@ -178,42 +174,5 @@ public record MemberList(List<Member> entries, Signing signing, List<AllowedAddr
                                 .allMatch(member -> member.details().signs())
                 ? atLeast(Signing.REQUIRED)
                 : this;
-    }
-
-    /** {@return a text that is equal for lists with the same joins and removals} */
-    public String version() {
-        return entries.stream()
-                .map(entry -> entry.name() + "=" + entry.generation())
-                .collect(Collectors.joining(","));
-    }
-
-    /** {@return whether majorities may be counted from this list} */
-    public boolean confirmed() {
-        return entries.stream().allMatch(Member::confirmed);
-    }
-
-    /**
-     * Confirms the open changes if the holders are a majority of every list that some of these changes could have made.
-     * In the worst of those lists, a changed host is a member exactly if it is not a holder. The first list of a cluster
-     * needs all its hosts, and at least two.
-     *
-     * @param holders the agents that have stored this {@link #version}
-     */
-    public MemberList confirmedBy(Set<String> holders) {
-        long votes = members().stream()
-                .filter(member -> member.confirmed() && holders.contains(member.name()))
-                .count();
-        long missing = entries.stream()
-                .filter(entry -> (entry.present() || !entry.confirmed()) && !holders.contains(entry.name()))
-                .count();
-        return new Quorum((int) (votes + missing), (int) votes).holds()
-                        || (missing == 0 && members().size() > 1)
-                ? confirm()
-                : this;
-    }
-
-    /** {@return the list with all changes confirmed, without a count} */
-    public MemberList confirm() {
-        return new MemberList(entries.stream().map(Member::confirm).toList(), signing, addresses);
     }
 }

@@ -20,7 +20,6 @@ public sealed interface PeerReply {
     default String objection() {
         return switch (this) {
             case Refused(String reason, String detail) -> reason + (detail.isEmpty() ? "" : ", " + detail);
-            case NotPromised(String reason, String detail, long _) -> reason + (detail.isEmpty() ? "" : ", " + detail);
             case NoAnswer(String detail) -> "no answer, " + detail;
             default -> "unexpected answer";
         };
@@ -71,22 +70,6 @@ public sealed interface PeerReply {
     }
 
     record Inventory(String clusterId, SwarmObjects inventory) implements PeerReply {}
-
-    /**
-     * The peer has promised, and has saved its promise.
-     *
-     * @param nodeId the Swarm node it is or was last on, also while its engine does not run; empty if none
-     * @param worker whether its node is a worker now
-     */
-    record Promised(long epoch, String nodeId, boolean worker) implements PeerReply {}
-
-    /**
-     * The peer does not promise.
-     *
-     * @param reason the label of a {@link Reason}
-     * @param highest the greatest epoch it knows of
-     */
-    record NotPromised(String reason, String detail, long highest) implements PeerReply {}
 
     /** It was done as asked. */
     record Done(String detail) implements PeerReply {}

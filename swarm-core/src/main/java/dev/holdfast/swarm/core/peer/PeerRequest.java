@@ -70,52 +70,6 @@ public sealed interface PeerRequest {
     record CheckServices() implements PeerRequest {}
 
     /**
-     * Asks for a promise not to force or support another force: answered with {@link PeerReply.Promised} or
-     * {@link PeerReply.NotPromised}.
-     *
-     * @param identity of the asking agent's promise state; changes after its state directory was lost
-     * @param epoch the number the force should have, 1 to {@value #MAX_EPOCH}
-     * @param called the epoch of its last force, 0 if none; it never forces with an epoch between this one and {@code epoch}
-     * @param nodeId the node that would be forced
-     * @param clusterId empty if not known
-     * @param lineage how new its copy is
-     * @param agents how many agents count for its majority, itself included
-     */
-    record Promise(
-            String identity, long epoch, long called, String nodeId, String clusterId, StateVersion lineage, int agents)
-            implements PeerRequest {
-
-        /** Far more than anybody will ever need, and small enough that adding one cannot overflow. */
-        public static final long MAX_EPOCH = 1L << 53;
-
-        public Promise {
-            if (epoch < 1 || epoch > MAX_EPOCH || called < 0 || called >= epoch || lineage.epoch() > MAX_EPOCH) {
-                throw new IllegalArgumentException("epochs out of range: " + epoch + " after " + called);
-            }
-            if (identity.isEmpty()
-                    || nodeId.isEmpty()
-                    || identity.length() + nodeId.length() + clusterId.length() > 400) {
-                throw new IllegalArgumentException("identity or node is missing, or the ids are too long");
-            }
-        }
-    }
-
-    /**
-     * Releases the promises for the caller's unused epochs in {@code (after, through]}: answered with
-     * {@link PeerReply.Done}.
-     *
-     * @param identity as in {@link Promise}
-     */
-    record Release(String identity, long after, long through) implements PeerRequest {
-
-        public Release {
-            if (identity.isEmpty() || after < 0 || through < after || through > Promise.MAX_EPOCH) {
-                throw new IllegalArgumentException("epochs out of range: " + after + " to " + through);
-            }
-        }
-    }
-
-    /**
      * Asks the agent with the newer copy to heal as if it were MASTER, for 15 s. Answered with {@link PeerReply.Done}.
      */
     record Heal() implements PeerRequest {}
@@ -137,13 +91,6 @@ public sealed interface PeerRequest {
 
     /** Adds a new or reinstalled host to the members: answered with {@link PeerReply.Done}. */
     record Join(String name, Member.Details details) implements PeerRequest {}
-
-    /**
-     * A {@link Promise} that only an agent with the same members may give.
-     *
-     * @param members the checksum of {@link MemberList#version()}
-     */
-    record Vote(String members, Promise promise) implements PeerRequest {}
 
     /**
      * Asks what healing would do there: answered with {@link PeerReply.Forecast}. Changes nothing.

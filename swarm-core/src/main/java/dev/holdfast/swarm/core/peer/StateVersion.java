@@ -11,6 +11,9 @@ public record StateVersion(long epoch, long index) implements Comparable<StateVe
     /** Nothing is known. */
     public static final StateVersion NONE = new StateVersion(0, 0);
 
+    /** The greatest epoch that an agent adopts, so that adding one cannot overflow. */
+    public static final long MAX_EPOCH = 1L << 53;
+
     public StateVersion {
         if (epoch < 0 || index < 0) {
             throw new IllegalArgumentException("epoch and index are 0 or more, not " + epoch + " and " + index);

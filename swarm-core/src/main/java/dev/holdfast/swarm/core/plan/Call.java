@@ -42,11 +42,14 @@ public sealed interface Call {
     /**
      * Makes this node the only manager of its cluster.
      *
+     * @param epoch the epoch that the copy on {@code nodeId} has after the force
      * @param managers those before, which the engine forgets
      * @param tasks the ids of the tasks that it stops here
      * @param pins the pins that must follow it
      */
-    record Force(ForceRequest request, List<Manager> managers, Set<String> tasks, List<Tie> pins) implements Call {}
+    record Force(
+            ForceRequest request, String nodeId, long epoch, List<Manager> managers, Set<String> tasks, List<Tie> pins)
+            implements Call {}
 
     // ---- after a force
 

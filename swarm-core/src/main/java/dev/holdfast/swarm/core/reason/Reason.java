@@ -68,19 +68,7 @@ public enum Reason implements LabelledEnum {
     STALE_EVIDENCE("the data is too old"),
     AUTOLOCK("the swarm is autolocked; a force would fail and take the node out"),
     PEER_CHANNEL_MISSING("there is no channel between the agents"),
-    PEERS_TOO_FEW("policy quorum needs at least two agents; add one with holdfast join"),
-    /** {@link HealMode#QUORUM}: two agents compute a majority from different numbers, or one is a copy of the other. */
-    PEERS_DIFFER("the agents disagree about the list of agents"),
-    NO_MAJORITY("no majority of the agents has promised not to force"),
-    BYSTANDERS("most agents promised, but too few of them belong to this cluster: its other managers may be a quorum"),
-    MAJORITY_EXPIRED("the promises of the majority are too old to act on"),
     PEER_SEES_LEADER("another agent sees a leader"),
-    PEER_NOT_SURE("another agent is not sure that there is no leader"),
-    STALE_COPY("another agent knows of a newer state than the one here"),
-    PROMISE_OUTSTANDING("another agent holds a promise and may be forcing or have forced"),
-    /** An agent has promised in a later epoch; the next attempt uses a higher epoch. */
-    EPOCH_PASSED("a promise was given in a later epoch"),
-    PROMISES_UNREADABLE("the promises cannot be read, so this agent neither promises nor forces"),
     OTHER_MASTER("another MASTER has no leader either and takes precedence; only one may heal"),
     AGENT_NOT_ASKED("another manager answers and its agent does not report on it, so it may be healing too"),
     MANAGERS_UNKNOWN("no other manager is known, so the quorum is unknown"),
@@ -109,8 +97,6 @@ public enum Reason implements LabelledEnum {
     STATE_NOT_SAVED("the state directory cannot be read or written"),
     /** {@link HealMode#OBSERVE}, when an order overrides it. */
     POLICY_OBSERVE("the policy is observe, which never acts"),
-    /** {@link HealMode#QUORUM}, when an order overrides it. */
-    POLICY_QUORUM("the policy is quorum, which needs the promises of most agents"),
     /** A new policy or configuration has ended an order. */
     ORDER_WITHDRAWN("the configuration or the policy has changed since the order"),
 

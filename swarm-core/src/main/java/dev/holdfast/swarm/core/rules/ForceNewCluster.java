@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Order;
-import dev.holdfast.swarm.core.world.Votes;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,11 +20,9 @@ final class ForceNewCluster implements Rule {
         if (world.timers().order() == Order.HEAL) {
             return Conditions.order(world);
         }
-        Plan plan = Healers.deputy(world)
+        return Healers.deputy(world)
                 .map(deputy -> Healers.answerOf(deputy, Reason.OTHER_HOST_HEALS, world))
                 .orElseGet(() -> Conditions.decide(world));
-        Votes.Denial denial = world.timers().votes().denial();
-        return plan instanceof Plan.Act && denial != null && world.now().isBefore(denial.until()) ? denial.why() : plan;
     }
 
     @Override

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.whatif;
 
-import dev.holdfast.swarm.core.cluster.Quorum;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.force.Healers;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.AgentReport;
@@ -11,7 +9,6 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Rehearsal;
@@ -39,11 +36,10 @@ public final class Forecasts {
                     || asks != null
                     || step == MAX_STEPS
                     || !world.now().isBefore(wait.until())) {
-                Plan end = plan instanceof Plan.Act ? vote(plan, world) : plan;
                 return new Forecast(
-                        kind(end),
-                        end.reason(),
-                        end.explanation(),
+                        kind(plan),
+                        plan.reason(),
+                        plan.explanation(),
                         world.now().since(real.now()).toSeconds(),
                         delay,
                         asks);
@@ -65,22 +61,6 @@ public final class Forecasts {
             play = play.ask(need.question());
         }
         return play;
-    }
-
-    /** Every agent that is left and can write is taken to promise. */
-    private static Plan vote(Plan force, World world) {
-        Hosts hosts = world.hosts();
-        Quorum agents = new Quorum(
-                hosts.configured(),
-                1
-                        + (int) hosts.all().stream()
-                                .filter(host -> hosts.counts(host.name())
-                                        && host.report().obstacle() != Reason.STATE_NOT_SAVED
-                                        && host.report().obstacle() != Reason.PROMISES_UNREADABLE)
-                                .count());
-        return world.settings().heal().mode() != HealMode.QUORUM || agents.holds()
-                ? force
-                : new Plan.Refuse(Reason.NO_MAJORITY, "agents left: " + agents.votes() + " of " + agents.members());
     }
 
     private static Forecast.Verdict kind(Plan plan) {

@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.time.Timed;
 import java.time.Duration;
@@ -79,8 +78,8 @@ public record Copy(String nodeId, String clusterId, StateVersion version, long l
     private long ownEpoch(Timed<Engine.Reading> poll, World world) {
         return ForeignForces.shows(poll, world)
                         && ForeignForces.isSound(poll.value().snapshot(), world)
-                ? Math.min(version.epoch() + 1, PeerRequest.Promise.MAX_EPOCH)
-                : world.timers().votes().promises().epochOf(world.nodeId());
+                ? Math.min(version.epoch() + 1, StateVersion.MAX_EPOCH)
+                : world.history().forcedEpoch(world.nodeId());
     }
 
     private static long leadersEpoch(Timed<Engine.Reading> poll, String cluster, Hosts hosts) {
@@ -100,7 +99,7 @@ public record Copy(String nodeId, String clusterId, StateVersion version, long l
                         && report.clusterId().equals(cluster)
                         && report.seesLeader())
                 .map(report -> report.lineage().epoch())
-                .filter(epoch -> epoch <= PeerRequest.Promise.MAX_EPOCH)
+                .filter(epoch -> epoch <= StateVersion.MAX_EPOCH)
                 .orElse(0L);
     }
 }

@@ -62,8 +62,7 @@ final class ForeignForces {
     }
 
     private static boolean mayBeOwn(World world) {
-        return world.timers().votes().promises().epochOf(world.nodeId())
-                        > world.version().epoch()
+        return world.history().forcedEpoch(world.nodeId()) > world.version().epoch()
                 || world.history().entries().stream()
                         .anyMatch(entry -> entry.action() == Action.FORCE
                                 && entry.result() != Result.CANCELLED
@@ -76,7 +75,6 @@ final class ForeignForces {
         return waiting.lost()
                 && waiting.cutOffSince() == null
                 && waiting.newerCopy() == null
-                && world.timers().votes().promises().holder() == null
                 && seen.index() >= world.version().index()
                 && world.agents(SwarmSnapshot.MAX_AGE).stream()
                         .noneMatch(

@@ -107,6 +107,19 @@ public record History(List<Entry> entries) {
         return Optional.empty();
     }
 
+    /** {@return the last force that was made} */
+    public Optional<Call.Force> lastForce() {
+        return last(Action.FORCE).map(entry -> (Call.Force) entry.call());
+    }
+
+    /** {@return the epoch of the last force, if that was made on this node; otherwise 0} */
+    long forcedEpoch(String nodeId) {
+        return lastForce()
+                .filter(force -> force.nodeId().equals(nodeId))
+                .map(Call.Force::epoch)
+                .orElse(0L);
+    }
+
     /** {@return what came after an entry} The order is the journal's, so a wrong clock does not change it. */
     public History after(Entry entry) {
         return new History(entries.subList(entries.lastIndexOf(entry) + 1, entries.size()));

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Who is out there: the one table of the other agents.
  *
  * @param off whether the configuration has no channel; false while one is only closed
- * @param configured how many agents count for a majority, this one included; 0 without an open channel
+ * @param configured how many agents are members, this one included; 0 without an open channel
  * @param all every agent that was heard since this one started, in the order of their names
- * @param counted the names of those that belong to a majority
+ * @param counted the names of the members
  * @param byAddress the agent that answers at each address, or answered there last
  */
 public record Hosts(

@@ -65,10 +65,4 @@ public sealed interface Observation {
 
     /** An operator's {@code heal now} has come so far. */
     record Ordered(Order order) implements Observation {}
-
-    /** The promises on disk have changed. */
-    record Promised(Votes.Promises promises) implements Observation {}
-
-    /** The agents have voted on a force by this one; without a denial, they agree. */
-    record Voted(Votes.@Nullable Denial denial) implements Observation {}
 }

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Reach;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.time.Moment;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -126,9 +125,7 @@ public record Sightings(
                             heardDeafRouter);
         }
         // A witness proves only that the Swarm's interface works. Silence over a bridge or a VPN proves nothing.
-        boolean unproven = detour != null
-                && !proven.contains(detour)
-                && world.settings().heal().mode() != HealMode.EAGER;
+        boolean unproven = detour != null && !proven.contains(detour);
         Map<Endpoint, Sighting> next = new HashMap<>(managers);
         next.put(manager, managers.getOrDefault(manager, Sighting.NEVER).after(probe, unproven, at));
         return new Sightings(Collections.unmodifiableMap(next), proven, cut, heardDeafRouter);

@@ -107,12 +107,12 @@ public record Waiting(
                 hadLeader,
                 true,
                 start.after(seen, world),
-                world.settings().heal().askedWitnesses().isEmpty() ? null : cutOffSince,
+                cutOffSince,
                 sign(world).orElse(newerCopy));
     }
 
     private Waiting witnessed(Moment at, World world) {
-        boolean allAnswer = world.settings().heal().askedWitnesses().stream()
+        boolean allAnswer = world.settings().heal().effectiveWitnesses().stream()
                 .allMatch(witness -> world.answer(new Question.AskWitness(witness))
                         .map(answer -> answer.outcome() == Witness.Outcome.ANSWERED)
                         .orElse(cutOffSince == null));

@@ -186,6 +186,8 @@ final class Shop {
                         new Plan.Act(
                                 new Call.Force(
                                         new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 0, null),
+                                        "m1",
+                                        1,
                                         List.of(),
                                         Set.of(),
                                         DataCheck.pinsForForce(scene.world())),

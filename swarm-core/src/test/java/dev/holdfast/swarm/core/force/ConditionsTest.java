@@ -25,21 +25,16 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Order;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Sightings;
-import dev.holdfast.swarm.core.world.Votes;
-import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -148,44 +143,14 @@ class ConditionsTest {
                             s.a.world()
                                     .settings()
                                     .swarm()
-                                    .withMode(HealMode.EAGER)
+                                    .withMode(HealMode.OBSERVE)
                                     .heal());
+                    s.a.configure(null, HealConfig.defaults());
                     s.heals(1, 1);
                 }),
                 new Story("observe has the same conditions", 2, s -> {
                     s.a.policy(HealMode.OBSERVE);
                     s.lose().expect(40, "refuse quorum-still-possible");
-                }),
-                new Story("eager asks no witness and has no patience", 2, s -> {
-                    s.runs("web", false, 1).a.policy(HealMode.EAGER);
-                    s.a.witness(Witness.Outcome.SILENT);
-                    s.lose(2).heals(1, 31);
-                }),
-                new Story("eager counts the managers", 3, s -> {
-                    s.a.policy(HealMode.EAGER);
-                    s.lose(3).expect(40, "refuse quorum-still-possible");
-                }),
-                new Story("quorum, as far as the conditions go", 2, s -> {
-                    s.a.policy(HealMode.QUORUM);
-                    s.lose(2).heals(1, 31);
-                }),
-                new Story("quorum without others", 2, s -> {
-                    s.a.policy(HealMode.QUORUM);
-                    s.lose(2).pass(1);
-                    for (int agents : List.of(0, 1)) {
-                        World alone = s.a.world()
-                                .after(new Observation.Tick(
-                                        s.a.world().now(), new Hosts(false, agents, List.of(), Set.of(), Map.of())));
-                        assertThat(Conditions.decide(alone).reason())
-                                .isEqualTo(agents == 0 ? Reason.PEER_CHANNEL_MISSING : Reason.PEERS_TOO_FEW);
-                    }
-                    s.a.scene.tell(new Observation.Promised(new Votes.Promises(false, 0, "", null)));
-                    s.expect(40, "refuse promises-unreadable");
-                }),
-                new Story("a promise to another agent", 2, s -> {
-                    s.a.scene.tell(new Observation.Promised(
-                            new Votes.Promises(true, 0, "", Timed.at(s.a.world().now(), "a2"))));
-                    s.lose(2).expect(59, "refuse promise-outstanding").heals(1, 1);
                 }),
                 new Story("autolock is remembered", 2, s -> {
                     s.a.cluster = new ClusterFacts("cluster", true, 0, null, 0);
@@ -617,8 +582,8 @@ class ConditionsTest {
                 .flatMap(table -> Stream.of(table.value()))
                 .forEach(row -> deciding.add(row.replaceAll(".* ", "")));
         Set<Reason> reasons = EnumSet.range(Reason.HAS_LEADER, Reason.DATA_AT_RISK);
-        // Those of the promises and of another rule.
-        reasons.removeAll(EnumSet.range(Reason.PEER_CHANNEL_MISSING, Reason.PROMISES_UNREADABLE));
+        // These belong to other rules.
+        reasons.remove(Reason.PEER_CHANNEL_MISSING);
         reasons.remove(Reason.NETWORK_DEAD);
         assertThat(Stream.concat(
                         reasons.stream().map(Reason::label),

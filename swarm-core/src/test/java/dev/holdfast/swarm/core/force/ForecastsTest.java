@@ -102,10 +102,6 @@ class ForecastsTest {
                     s.a.policy(HealMode.OBSERVE);
                     assertThat(ofA(s).kind()).isEqualTo(PeerReply.Forecast.Verdict.WOULD_FORCE);
                 }),
-                new Story("too few agents to promise", 2, s -> {
-                    s.a.policy(HealMode.QUORUM);
-                    assertThat(ofA(s).reason()).isEqualTo(Reason.NO_MAJORITY);
-                }),
                 new Story(
                         "the witness is lost too",
                         2,

@@ -72,11 +72,6 @@ class HealersTest {
                     s.b.master(true);
                     newer(s).heals(2, 200);
                 }),
-                new Story("the same under eager", 5, s -> {
-                    s.b.master(true);
-                    s.a.policy(HealMode.EAGER);
-                    newer(s).heals(2, 200);
-                }),
                 new Story(
                         "the newer copy is asked",
                         5,

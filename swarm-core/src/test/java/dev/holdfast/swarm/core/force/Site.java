@@ -47,7 +47,6 @@ import dev.holdfast.swarm.core.world.Order;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Sightings;
 import dev.holdfast.swarm.core.world.Storage;
-import dev.holdfast.swarm.core.world.Votes;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -281,9 +280,7 @@ final class Site {
             }
             if (plan instanceof Plan.Act act) {
                 forces.add((Call.Force) act.call());
-                scene.tell(new Observation.Promised(
-                                new Votes.Promises(true, version().epoch() + 1, "m" + number, null)))
-                        .did(act, result);
+                scene.did(act, result);
                 if (result == Result.SUCCESS) {
                     leadAlone();
                 }

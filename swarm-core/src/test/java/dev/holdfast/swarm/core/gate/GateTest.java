@@ -43,7 +43,7 @@ class GateTest {
     private static final Plan.Act DEMOTE = wish(new Call.Demote("m3"));
     private static final Plan.Act REMOVE = wish(new Call.Remove("m9"));
     private static final Plan.Act PATIENT = wish(new Call.Remove("after a minute"));
-    private static final Plan.Act FORCE = wish(new Call.Force(null, List.of(), Set.of(), List.of()));
+    private static final Plan.Act FORCE = wish(new Call.Force(null, "m1", 1, List.of(), Set.of(), List.of()));
 
     private static final Plan.Act ASKS = wish(new Call.Remove("with consent"));
 

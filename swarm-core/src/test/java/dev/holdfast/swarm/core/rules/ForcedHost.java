@@ -146,7 +146,7 @@ final class ForcedHost {
 
     ForcedHost force(Result how, int seconds) {
         scene.engine(SwarmState.NO_LEADER).round();
-        Plan.Act act = new Plan.Act(new Call.Force(REQUEST, former, Set.of("t1"), List.of()), forcedFor, "");
+        Plan.Act act = new Plan.Act(new Call.Force(REQUEST, "m1", 1, former, Set.of("t1"), List.of()), forcedFor, "");
         History.Entry begun = History.Entry.begin(-1, act, scene.world().now());
         scene.silent("a2").silent("a3").tick(Duration.ofSeconds(seconds));
         scene.tell(new Observation.Recorded(begun.end(how, "", scene.world().now())));

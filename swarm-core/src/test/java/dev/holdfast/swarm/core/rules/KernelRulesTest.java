@@ -48,7 +48,7 @@ class KernelRulesTest {
             false, true,  GUARDED,  100,  0
             true,  false, GUARDED,  100,  0
             true,  true,  OBSERVE,  100,  0
-            true,  true,  QUORUM,    60,  2
+            true,  true,  GUARDED,   60,  2
             true,  true,  GUARDED, 3600, 20
             true,  true,  GUARDED, 3610, 21
             """)

@@ -64,11 +64,13 @@ class WorldTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"GUARDED, OBSERVE", "QUORUM, QUORUM"})
+    @CsvSource({"GUARDED, OBSERVE", "OBSERVE, GUARDED"})
     void anOperatorsPolicyStaysUntilTheOneInTheFileChanges(HealMode inFile, HealMode expected) {
         Scene scene = new Scene().tell(new Observation.PolicySet(HealMode.OBSERVE));
         scene.tell(new Observation.Configured(
                 scene.world().settings().swarm().withMode(inFile), ManagersConfig.defaults()));
+        scene.tell(new Observation.Configured(
+                scene.world().settings().swarm().withMode(HealMode.GUARDED), ManagersConfig.defaults()));
         assertThat(scene.world().settings().heal().mode()).isEqualTo(expected);
     }
 
