@@ -2,7 +2,7 @@
 # ./dev soak, which sources this file. Each part notes what it did in the summary, and what failed with how to see it again.
 
 soak_logs=$root/target/soak
-swarm_simulations=SwarmSimulationTest,OnceSimulationTest
+swarm_simulations=SwarmSimulationTest
 # Two cores carry four Swarms.
 soak_parallelism=-Djunit.jupiter.execution.parallel.config.fixed.parallelism=4
 soak_summary=()

@@ -359,7 +359,7 @@ tests:
         eval_time: 15m
         exp_alerts: []
 
-  - name: one id on two VLANs, a manager that is cut off, a frozen task
+  - name: one id on two VLANs, a manager that is cut off
     interval: 15s
     input_series:
       - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", vrrp_instance="lan", vrid="51", family="ipv4"}
@@ -373,8 +373,6 @@ tests:
       - series: holdfast_swarm_state{job="holdfast", instance="a:9651", state="HAS_LEADER"}
         values: 1x60
       - series: holdfast_swarm_state{job="holdfast", instance="b:9651", state="NO_LEADER"}
-        values: 1x60
-      - series: holdfast_swarm_once_tasks{job="holdfast", instance="b:9651", state="frozen"}
         values: 1x60
     alert_rule_test:
       - alertname: HoldfastTwoMasters
@@ -393,13 +391,6 @@ tests:
       - alertname: HoldfastSwarmNoLeader
         eval_time: 6m
         exp_alerts: []
-      - alertname: HoldfastOnceTaskAtRisk
-        eval_time: 6m
-        exp_alerts:
-          - exp_labels: {severity: critical, job: holdfast, instance: "b:9651", state: frozen}
-            exp_annotations:
-              summary: "A task that must not run twice is frozen on b:9651"
-              description: "holdfast heal status there says why."
 
   - name: services that are not checked
     interval: 1m

@@ -130,15 +130,6 @@ groups:
           summary: "The Swarm has no leader"
           description: "Services go on, but nothing can be changed. holdfast heal status on the MASTER tells what healing waits for."
 
-      - alert: HoldfastOnceTaskAtRisk
-        expr: sum by (job, instance, state) (holdfast_swarm_once_tasks{state!="running"}) > 0
-        for: 2m
-        labels:
-          severity: critical
-        annotations:
-          summary: "A task that must not run twice is {{ $labels.state }} on {{ $labels.instance }}"
-          description: "holdfast heal status there says why."
-
       - alert: HoldfastHealRefused
         expr: sum by (job, instance, reason) (holdfast_swarm_heal_plan{plan="refuse"}) > 0
         for: 5m

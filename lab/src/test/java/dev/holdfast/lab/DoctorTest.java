@@ -113,7 +113,7 @@ class DoctorTest {
         host.exec("sh", "-c", "ip link add overlay up type vxlan id 4096 dstport 4789");
         String common = "interface = eth0, advert-interval = 100ms, priority = " + priority + ", virtual-router-id";
         return AgentProcess.launch(host, config(host, priority, """
-                holdfast.swarm { enabled = true, docker-host = "tcp://127.0.0.1:1" }
+                holdfast.swarm { enabled = true, docker-host = "unix:///nonexistent/docker.sock" }
                 holdfast.vrrp.instances {
                   M6 { %1$s = 52, addresses = ["fd00:77::102/64"] }
                   U4 { %1$s = 53, addresses = ["10.77.0.103/24"], unicast.peers = ["%2$s"] }

@@ -16,7 +16,6 @@ import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
-import dev.holdfast.swarm.core.peer.TaskAssignments;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -25,7 +24,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 
 /**
@@ -144,9 +142,6 @@ final class LyingAgent {
                         case PeerRequest.Reach _ -> new PeerReply.Reached(true);
                         case PeerRequest.Standing _ ->
                             new PeerReply.Standing(cluster, new NodeStatus(NodeStatus.Kind.LIMBO, false));
-                        case PeerRequest.Word _ ->
-                            new PeerReply.Word(
-                                    new TaskAssignments("down", List.of(), List.of(), Map.of(), Map.of(), 5_000));
                         case PeerRequest.Inventory _ -> new PeerReply.Inventory(cluster, new SwarmObjects(List.of()));
                         default -> new PeerReply.Done("");
                     });

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Three managers and a worker with a task that must not run twice, an agent on each, and one agent more, which lies. */
+/** Three managers and a worker with a task, an agent on each, and one agent more, which lies. */
 @EndToEnd
 @Tag("attack")
 @Order(2)
@@ -50,9 +50,7 @@ class LyingAgentTest {
                         "--detach",
                         "--no-resolve-image",
                         "--name",
-                        "once",
-                        "--label",
-                        "holdfast.once=true",
+                        "web",
                         "--constraint",
                         "node.role==worker",
                         Dockerd.IMAGE,
@@ -68,10 +66,9 @@ class LyingAgentTest {
                         AgentProcess.start(engine.host(), config(engine, priority(cluster, engine), SECRET, all)))
                 .toList();
         AgentProcess master = agents.get(2);
-        AgentProcess guard = agents.getLast();
         lab.awaitSoleHolder(survivor.host(), Router.VIP, SOON);
-        awaitOnce(guard);
-        String task = worker.docker("ps", "-q", "--filter", "label=com.docker.swarm.service.name=once");
+        Await.until("the task to run", SwarmTrial.RAFT, () -> !task(worker).isBlank());
+        String task = task(worker);
         List<List<String>> calls =
                 cluster.engines().stream().map(Dockerd::changingCalls).toList();
 
@@ -95,7 +92,7 @@ class LyingAgentTest {
                                 .map(Dockerd::changingCalls)
                                 .toList()
                                 .equals(calls)
-                        && guard.metric("holdfast_swarm_once_tasks", "state", "running") == 1);
+                        && task(worker).equals(task));
 
         lost.forEach(engine -> engine.host().link().cut());
         master.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
@@ -108,11 +105,8 @@ class LyingAgentTest {
         lost.forEach(engine -> engine.host().link().mend());
         reload(cluster, lost, agents, honest);
         cluster.awaitWhole(SwarmTrial.REUNION);
-        awaitOnce(guard);
         assertThat(cluster.forceCalls()).isOne();
-        assertThat(worker.docker("ps", "-q", "--filter", "label=com.docker.swarm.service.name=once"))
-                .as("the same task as at first")
-                .isEqualTo(task);
+        assertThat(task(worker)).as("the same task as at first").isEqualTo(task);
     }
 
     private static int priority(SwarmCluster cluster, Dockerd engine) {
@@ -121,11 +115,8 @@ class LyingAgentTest {
                 : 100 - cluster.engines().indexOf(engine);
     }
 
-    private static void awaitOnce(AgentProcess guard) {
-        Await.until(
-                "the task to run, and to be guarded",
-                SwarmTrial.RAFT,
-                () -> guard.metric("holdfast_swarm_once_tasks", "state", "running") == 1);
+    private static String task(Dockerd worker) {
+        return worker.docker("ps", "-q", "--filter", "label=com.docker.swarm.service.name=web");
     }
 
     /** What an operator does about a liar: another secret for all others. */

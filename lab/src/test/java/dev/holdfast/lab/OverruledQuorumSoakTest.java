@@ -20,89 +20,74 @@ class OverruledQuorumSoakTest {
     private static final String KEPT = "state/kept-specs.json";
 
     @Test
-    void whatDockerDropsIsNamedOnEveryHostAndPutBack(Lab lab) throws Exception {
-        SwarmTrial.run(
-                "a living quorum is overruled, and its changes are put back", lab, SwarmTrial.Setup.of(3), trial -> {
-                    Dockerd forcing = trial.manager(1);
-                    Dockerd keeper = trial.manager(2);
-                    AgentProcess agent = trial.agent(keeper);
-                    Swarm.createService(keeper, "changed", 0);
-                    Swarm.createService(keeper, "removed", 0);
-                    Await.until(
-                            "the witness to be heard",
-                            SOON,
-                            () -> keeper.host().read("state/memory.json").contains("gateway"));
-                    // What comes and goes between two looks is never seen, and the cut ends all looks until the
-                    // election.
-                    SwarmTrial.pass(Duration.ofSeconds(10));
-                    List<Dockerd> majority = trial.managersBut(List.of(forcing));
-                    trial.cluster()
-                            .network()
-                            .split(List.of(
-                                    List.of(forcing.host(), trial.cluster().gateway()), SwarmCluster.hosts(majority)));
-                    change(SwarmCluster.awaitLeader(majority, SwarmTrial.RAFT), keeper);
-                    awaitStatus(agent, "changes made here may be dropped");
-                    Await.until("the force", SwarmTrial.RAFT, () -> forcing.forceCalls() == 1);
-                    Swarm.createConfig(SwarmCluster.awaitLeader(List.of(forcing), SwarmTrial.RAFT), "elsewhere", "1");
-                    agent.restart();
+    void whatDockerDropsIsNamedOnEveryHostAndKept(Lab lab) throws Exception {
+        SwarmTrial.run("a living quorum is overruled, and its changes are kept", lab, SwarmTrial.Setup.of(3), trial -> {
+            Dockerd forcing = trial.manager(1);
+            Dockerd keeper = trial.manager(2);
+            AgentProcess agent = trial.agent(keeper);
+            Swarm.createService(keeper, "changed", 0);
+            Swarm.createService(keeper, "removed", 0);
+            Await.until(
+                    "the witness to be heard",
+                    SOON,
+                    () -> keeper.host().read("state/memory.json").contains("gateway"));
+            // What comes and goes between two looks is never seen, and the cut ends all looks until the
+            // election.
+            SwarmTrial.pass(Duration.ofSeconds(10));
+            List<Dockerd> majority = trial.managersBut(List.of(forcing));
+            trial.cluster()
+                    .network()
+                    .split(List.of(List.of(forcing.host(), trial.cluster().gateway()), SwarmCluster.hosts(majority)));
+            change(SwarmCluster.awaitLeader(majority, SwarmTrial.RAFT), keeper);
+            awaitStatus(agent, "changes made here may be dropped");
+            Await.until("the force", SwarmTrial.RAFT, () -> forcing.forceCalls() == 1);
+            Swarm.createConfig(SwarmCluster.awaitLeader(List.of(forcing), SwarmTrial.RAFT), "elsewhere", "1");
+            agent.restart();
 
-                    trial.cluster().network().mend();
-                    trial.cluster().awaitWhole(SwarmTrial.REUNION);
-                    for (Dockerd engine : trial.managers()) {
-                        awaitStatus(
-                                trial.agent(engine),
-                                "A living quorum was overruled",
-                                "secret key (created)",
-                                "service removed (removed)",
-                                "holdfast dropped --put-back");
-                    }
-                    agent.restart();
-                    Await.until(
-                            "its own list",
-                            SOON,
-                            () -> agent.tryCommand("dropped").out().contains("secret key"));
-                    assertThat(agent.command("dropped").lines())
-                            .containsExactly(
-                                    "service removed (removed)",
-                                    "secret key (created)",
-                                    "config site (created)",
-                                    "network back (created)",
-                                    "node " + keeper.host().name() + " (changed)",
-                                    "service changed (changed)",
-                                    "service created (created)");
-                    assertThat(Files.getPosixFilePermissions(
-                                    keeper.host().folder().resolve(KEPT)))
-                            .isEqualTo(PosixFilePermissions.fromString("rw-------"));
-                    assertThat(agent.tryCommand("dropped", "--put-back", "created")
-                                    .toString())
-                            .contains("create secret key");
-
-                    Swarm.createSecret(keeper, "key", "1234");
-                    assertThat(agent.tryCommand(SOON, "dropped", "--put-back").toString())
-                            .contains("service created (created): done");
-                    assertThat(Swarm.services(keeper)).doesNotContain("removed");
-                    assertThat(keeper.get("/services/changed").path("Spec").toString())
-                            .contains(PASSWORD);
-                    assertThat(keeper.get("/nodes").toString()).contains("\"disk\":\"ssd\"");
-                    Await.until(
-                            "the new service to run",
-                            SOON,
-                            () -> keeper.docker("service", "ls", "--filter=name=created")
-                                    .contains("1/1"));
-                    for (Dockerd engine : trial.managers()) {
-                        AgentProcess each = trial.agent(engine);
-                        Await.until(
-                                "the notice and the specs to be gone",
-                                SOON,
-                                () -> !each.status().toString().contains("overruled")
-                                        && !Files.exists(engine.host().folder().resolve(KEPT)));
-                        assertThat(each.log()
-                                        + engine.host().read("state/memory.json")
-                                        + engine.host().read("state/heal-journal.jsonl"))
-                                .doesNotContain(PASSWORD);
-                    }
-                    assertThat(agent.command("dropped", "--dismiss")).contains("Dismissed");
-                });
+            trial.cluster().network().mend();
+            trial.cluster().awaitWhole(SwarmTrial.REUNION);
+            for (Dockerd engine : trial.managers()) {
+                awaitStatus(
+                        trial.agent(engine),
+                        "A living quorum was overruled",
+                        "secret key (created)",
+                        "service removed (removed)",
+                        "holdfast dropped NAME");
+            }
+            agent.restart();
+            Await.until(
+                    "its own list",
+                    SOON,
+                    () -> agent.tryCommand("dropped").out().contains("secret key"));
+            assertThat(agent.command("dropped").lines())
+                    .containsExactly(
+                            "service removed (removed)",
+                            "secret key (created)",
+                            "config site (created)",
+                            "network back (created)",
+                            "node " + keeper.host().name() + " (changed)",
+                            "service changed (changed)",
+                            "service created (created)");
+            assertThat(Files.getPosixFilePermissions(keeper.host().folder().resolve(KEPT)))
+                    .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+            assertThat(agent.command("dropped", "changed")).contains(PASSWORD);
+            assertThat(agent.command("dropped", "key")).contains("not kept");
+            Swarm.createSecret(keeper, "key", "1234");
+            assertThat(agent.command("dropped")).doesNotContain("secret key");
+            assertThat(agent.command("dropped", "--dismiss")).contains("Dismissed");
+            for (Dockerd engine : trial.managers()) {
+                AgentProcess each = trial.agent(engine);
+                Await.until(
+                        "the notice and the specs to be gone",
+                        SOON,
+                        () -> !each.status().toString().contains("overruled")
+                                && !Files.exists(engine.host().folder().resolve(KEPT)));
+                assertThat(each.log()
+                                + engine.host().read("state/memory.json")
+                                + engine.host().read("state/heal-journal.jsonl"))
+                        .doesNotContain(PASSWORD);
+            }
+        });
     }
 
     private static void change(Dockerd leader, Dockerd labelled) {

@@ -44,7 +44,7 @@ class ArchitectureTest {
     void onlyTheStateFolderWritesState() {
         noClasses()
                 .that()
-                .haveNameNotMatching(".*\\.(StateFolder|CgroupFreezer)(\\$.*)?")
+                .haveNameNotMatching(".*\\.StateFolder(\\$.*)?")
                 .should()
                 .callMethodWhere(target(owner(equivalentTo(Files.class)))
                         .and(target(nameMatching("write.*|move|copy|delete.*|create.*|new(Output|BufferedWriter).*"))))

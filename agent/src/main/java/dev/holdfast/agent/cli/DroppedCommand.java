@@ -5,7 +5,6 @@ import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.text.Printable;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
-import dev.holdfast.swarm.loop.DroppedChanges;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -15,16 +14,14 @@ import picocli.CommandLine.ParseResult;
 
 /** {@code holdfast dropped}. */
 record DroppedCommand(Output output) implements Subcommand {
-    /** Longer than the agent waits for one change. */
+    /** Longer than the engine takes to list its specs. */
     private static final Duration TIMEOUT = Duration.ofSeconds(100);
 
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("dropped", "Lists the changes that Docker dropped after a force.")
                 .addPositional(CommonOptions.argument(
-                        "NAME", "0..1", "only the service, config, network or node of that name"))
-                .addOption(CommonOptions.flag(
-                        "--put-back", "repeats them, removals too; replaces later changes to the same objects"))
+                        "NAME", "0..1", "prints the kept spec of the service, config, network or node of that name"))
                 .addOption(CommonOptions.flag("--dismiss", "gives them all up, on all hosts"))
                 .addOption(CommonOptions.runDir());
     }
@@ -33,11 +30,9 @@ record DroppedCommand(Output output) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ControlException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT);
         String name = parsed.matchedPositionalValue(0, "");
-        boolean putsBack = parsed.hasMatchedOption("--put-back");
         if (parsed.hasMatchedOption("--dismiss")) {
-            if (putsBack || !name.isEmpty()) {
-                throw new ParameterException(
-                        parsed.commandSpec().commandLine(), "--dismiss takes neither --put-back nor a name");
+            if (!name.isEmpty()) {
+                throw new ParameterException(parsed.commandSpec().commandLine(), "--dismiss takes no name");
             }
             return dismiss(agent);
         }
@@ -46,20 +41,19 @@ record DroppedCommand(Output output) implements Subcommand {
                 .toList();
         if (changes.isEmpty()) {
             output.out().println("This host has kept no such change. If another one has, holdfast status names it.");
-            return putsBack ? ExitCode.FAILED : ExitCode.DONE;
+            return name.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
-        boolean failed = false;
         for (DroppedChange change : changes) {
-            String failure = putsBack
-                    ? agent.ask("dropped-put-back", change, DroppedChanges.Outcome.class)
-                            .failure()
-                    : null;
-            output.out()
-                    .println(Printable.shortLine(
-                            change.text() + (putsBack ? ": " + Objects.requireNonNullElse(failure, "done") : "")));
-            failed |= failure != null;
+            output.out().println(Printable.shortLine(change.text()));
+            if (!name.isEmpty() && change.how() != DroppedChange.How.REMOVED) {
+                String json = agent.ask("dropped-spec", change, DroppedHandler.KeptSpec.class)
+                        .json();
+                output.out()
+                        .println(
+                                Objects.requireNonNullElse(json, "Its spec was not kept: it is secret, or too large."));
+            }
         }
-        return failed ? ExitCode.FAILED : ExitCode.DONE;
+        return ExitCode.DONE;
     }
 
     private ExitCode dismiss(ControlClient agent) throws ControlException {

@@ -4,18 +4,23 @@ import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
+import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.loop.DroppedChanges;
 import dev.holdfast.swarm.loop.Reconciler;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** {@code holdfast dropped}, on the agent's side. */
 public record DroppedHandler(Supplier<Optional<Reconciler>> healer) {
 
-    /** What this host has kept, in the order in which it can be put back. */
+    /** What this host has kept, in the order in which it can be repeated. */
     public record Listed(List<DroppedChange> changes) {}
+
+    /** The spec of one change, which may hold passwords; null if it was not kept. */
+    public record KeptSpec(@Nullable String json) {}
 
     /** The hosts that still have the notice. */
     public record Dismissed(List<String> silent) {}
@@ -23,9 +28,13 @@ public record DroppedHandler(Supplier<Optional<Reconciler>> healer) {
     Map<String, ControlServer.Handler> handlers() {
         return Map.of(
                 "dropped", _ -> list(),
-                "dropped-put-back",
+                "dropped-spec",
                         ControlServer.Handler.of(
-                                DroppedChange.class, change -> dropped().putBack(change)),
+                                DroppedChange.class,
+                                change -> new KeptSpec(dropped()
+                                        .spec(change)
+                                        .map(Secret::reveal)
+                                        .orElse(null))),
                 "dropped-dismiss", _ -> new Dismissed(dropped().dismissEverywhere()));
     }
 

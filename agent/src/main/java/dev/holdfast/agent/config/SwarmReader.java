@@ -56,7 +56,7 @@ final class SwarmReader {
     SwarmConfig swarm(HoconSection swarm, HoconSection healing, boolean enabled, Set<IpAddress> virtualAddresses) {
         Set<InetAddress> vips =
                 virtualAddresses.stream().map(IpAddress::toInetAddress).collect(Collectors.toSet());
-        String hostForm = "unix:///PATH or tcp://HOST:PORT";
+        String hostForm = "unix:///PATH, the socket of this host's Docker";
         Optional<URI> configured = swarm.scalar("docker-host", hostForm, SwarmReader::dockerHost);
         URI dockerHost = configured.orElseGet(() -> dockerHostOfEnvironment(swarm, hostForm));
 
@@ -141,12 +141,7 @@ final class SwarmReader {
                 && uri.getHost() == null
                 && uri.getPath() != null
                 && uri.getPath().length() > 1;
-        boolean tcp = "tcp".equals(uri.getScheme())
-                && uri.getHost() != null
-                && uri.getPort() > 0
-                && uri.getPort() <= 65_535
-                && uri.getUserInfo() == null;
-        if (!unix && !tcp) {
+        if (!unix) {
             throw new IllegalArgumentException(text);
         }
         return uri;

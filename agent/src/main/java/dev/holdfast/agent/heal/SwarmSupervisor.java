@@ -14,7 +14,6 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.docker.DockerEvents;
-import dev.holdfast.swarm.docker.DockerOnceEngine;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
@@ -27,7 +26,6 @@ import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
-import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
@@ -49,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the healer and the guard of once tasks. Replaces them when a reload names another Docker engine, and stops them when it disables the Swarm. */
+/** Runs the healer. Replaces it when a reload names another Docker engine, and stops it when it disables the Swarm. */
 public final class SwarmSupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmSupervisor.class);
 
@@ -60,7 +58,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     private final Supplier<List<InetAddress>> rivals;
     private volatile @Nullable Running running;
 
-    private record Running(URI dockerHost, SwarmHealer healer, OnceKeeper once) {}
+    private record Running(URI dockerHost, SwarmHealer healer) {}
 
     /**
      * Watches nothing until the first {@link #apply}.
@@ -101,15 +99,9 @@ public final class SwarmSupervisor implements AutoCloseable {
                 new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
         SwarmHealer healer = new SwarmHealer(settings, threads -> ports(docker, heartbeats, threads), listener);
         Reconciler loop = healer.loop();
-        OnceKeeper once = new OnceKeeper(
-                new DockerOnceEngine(docker, () -> loop.world().memory().copy().nodeId(), heartbeats),
-                loop::world,
-                peers.get(),
-                StateFolder.in(stateDir));
-        running = new Running(settings.swarm().dockerHost(), healer, once);
+        running = new Running(settings.swarm().dockerHost(), healer);
         mastership.setListener(master -> loop.tell(new Observation.Mastership(master)));
         healer.follow(new DockerEvents(docker));
-        once.start();
     }
 
     private Ports ports(EngineClient docker, StaleLeaderDetector heartbeats, Threads threads) {
@@ -118,10 +110,7 @@ public final class SwarmSupervisor implements AutoCloseable {
         DockerSwarmGateway engine = new DockerSwarmGateway(docker, heartbeats);
         return new Ports(
                 engine,
-                new DockerServiceGateway(
-                        docker,
-                        container -> once().filter(keeper -> keeper.isFrozen(container))
-                                .isPresent()),
+                new DockerServiceGateway(docker),
                 new DockerSwarmAdministration(docker, engine),
                 new ThisHost(docker.dockerHost()),
                 new TcpManagerProbe(hostAnswers(), rivals),
@@ -146,19 +135,11 @@ public final class SwarmSupervisor implements AutoCloseable {
         return Optional.ofNullable(running).map(now -> now.healer().loop());
     }
 
-    private Optional<OnceKeeper> once() {
-        return Optional.ofNullable(running).map(Running::once);
-    }
-
     /** The state and plan of healing; empty if the Swarm is not watched. */
     public Optional<AgentStatus.Healing> status() {
         return Optional.ofNullable(running).map(now -> {
             Reconciler loop = now.healer().loop();
-            return new AgentStatus.Healing(
-                    loop.round(),
-                    loop.journal().counts(),
-                    loop.refusals(),
-                    now.once().status());
+            return new AgentStatus.Healing(loop.round(), loop.journal().counts(), loop.refusals());
         });
     }
 
@@ -177,9 +158,7 @@ public final class SwarmSupervisor implements AutoCloseable {
         if (now == null) {
             return PeerReply.refused(Reason.DISABLED, "the Swarm is not watched");
         }
-        return request instanceof PeerRequest.Word
-                ? now.once().answer(from, request)
-                : now.healer().loop().answer(from, request);
+        return now.healer().loop().answer(from, request);
     }
 
     @Override
@@ -189,7 +168,6 @@ public final class SwarmSupervisor implements AutoCloseable {
         running = null;
         if (now != null) {
             now.healer().close();
-            now.once().close();
         }
     }
 

@@ -129,7 +129,6 @@ final class Observer {
             case Call.Promote _ -> "promotes " + node;
             case Call.Demote _ -> "demotes " + node;
             case Call.Remove _ -> "removes the node " + node;
-            case Call.PutBack _ -> "puts back " + subject;
             case Call.Pin pin -> "pins " + Call.Tie.text(pin.ties());
             case Call.Unpin unpin -> "unpins " + Call.Tie.text(unpin.ties());
             case Call.Pause _ -> "pauses the node " + node;

@@ -12,14 +12,12 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.swarm.once.OnceKeeper;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The Swarm as this node sees it, and healing. */
@@ -84,7 +82,6 @@ final class HealMeters extends SnapshotMeters<Healing> {
                 "Repairs of services that run but are not reachable",
                 HealMeters::cures);
         counter(registry, "holdfast.swarm.repairs", "All other calls that change the Swarm", HealMeters::repairs);
-        gauge(registry, "holdfast.swarm.once.tasks", "Tasks here that must not run twice", HealMeters::once);
     }
 
     private static Stream<Row> state(Healing heal) {
@@ -129,11 +126,5 @@ final class HealMeters extends SnapshotMeters<Healing> {
         return Stream.of(Action.values())
                 .filter(action -> action != Action.FORCE && !CURES.contains(action))
                 .flatMap(action -> calls(heal, action).map(row -> row.and(Tags.of("action", action.label()))));
-    }
-
-    private static Stream<Row> once(Healing heal) {
-        Map<OnceKeeper.State, Long> tasks =
-                heal.once().stream().collect(Collectors.groupingBy(OnceKeeper.Guarded::state, Collectors.counting()));
-        return each("state", List.of(OnceKeeper.State.values()), OnceKeeper.State::label, tasks);
     }
 }

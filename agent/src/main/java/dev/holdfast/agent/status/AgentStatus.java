@@ -11,7 +11,6 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.wire.RejectReason;
@@ -116,8 +115,7 @@ public record AgentStatus(
     }
 
     /** Healing at one moment, with its counters since the start. */
-    public record Healing(
-            Round round, Map<Journal.Outcome, Long> calls, Map<Reason, Long> refusals, List<OnceKeeper.Guarded> once) {
+    public record Healing(Round round, Map<Journal.Outcome, Long> calls, Map<Reason, Long> refusals) {
         /** {@return how often an action has succeeded, and how often failed} */
         public Map<Result, Long> results(Action action) {
             return Stream.of(Result.SUCCESS, Result.FAILURE)

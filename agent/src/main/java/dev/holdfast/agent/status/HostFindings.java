@@ -6,7 +6,6 @@ import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.Findings;
-import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
@@ -249,15 +248,6 @@ public final class HostFindings {
         problems.addAll(Findings.of(healing.round(), status.node()));
         if (!status.peers().on() && healing.round().world().managers().size() > 1) {
             add(Code.NO_SECRET, "", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
-        }
-        for (OnceKeeper.Guarded task : healing.once()) {
-            String text = "on " + status.node() + ", " + task.explanation();
-            switch (task.state()) {
-                case FROZEN -> add(Code.TASK_FROZEN, "", text, "sudo holdfast heal status");
-                case NOT_GUARDED ->
-                    add(Code.TASK_NOT_GUARDED, "", text + "; it could run twice", "sudo holdfast heal status");
-                case RUNNING -> {}
-            }
         }
     }
 }

@@ -32,7 +32,6 @@ import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.swarm.once.OnceKeeper;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -189,7 +188,7 @@ public record SwarmReport(
         }
     }
 
-    /** The plan of one rule, or the state of a task that must not run twice. */
+    /** The plan of one rule. */
     public record Task(
             String task,
             String plan,
@@ -198,10 +197,6 @@ public record SwarmReport(
             @Nullable Instant waitingUntil) {
         static Task of(Rules rule, Plan plan) {
             return new Task(rule.label(), plan.kind(), plan.reasonLabel(), plan.explanation(), until(plan));
-        }
-
-        static Task of(OnceKeeper.Guarded task) {
-            return new Task("once", task.state().label(), task.reason().label(), task.explanation(), null);
         }
     }
 
@@ -217,7 +212,7 @@ public record SwarmReport(
             return new Maintenance(
                     config.mode(),
                     config.mode() == ManagersConfig.MaintenanceMode.OFF ? 0 : config.target(),
-                    Stream.concat(rules, healing.once().stream().map(Task::of)).toList(),
+                    rules.toList(),
                     Stream.of(Action.values())
                             .filter(action -> action != Action.FORCE)
                             .collect(Collectors.toMap(Action::label, healing::results)));

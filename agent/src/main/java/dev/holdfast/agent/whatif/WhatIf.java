@@ -6,7 +6,6 @@ import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.SharedAddresses;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -124,17 +123,8 @@ public record WhatIf(
         if (managers.stream().anyMatch(manager -> loss.hasNetworkOf(SwarmForecast.address(manager)))) {
             notes.add("Tasks on different nodes can't reach each other without the Swarm's network.");
         }
-        if (placements == null) {
-            if (!managers.isEmpty()) {
-                notes.add("This host can't list the services. To see what becomes of them, run this on a manager.");
-            }
-        } else if (!SwarmForecast.of(managers, loss).keepsQuorum()
-                || managers.stream().anyMatch(one -> one.leader() && !SwarmForecast.isReached(one, loss))) {
-            placements.services().stream()
-                    .map(Placements.Service::spec)
-                    .filter(SwarmService::once)
-                    .forEach(once -> notes.add(
-                            once.name() + " must not run twice, so it may be frozen until there is a leader."));
+        if (placements == null && !managers.isEmpty()) {
+            notes.add("This host can't list the services. To see what becomes of them, run this on a manager.");
         }
         cluster.findings().forEach(finding -> {
             switch (finding.code()) {

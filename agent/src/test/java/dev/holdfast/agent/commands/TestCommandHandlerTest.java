@@ -37,7 +37,6 @@ class TestCommandHandlerTest {
     @CsvSource(textBlock = """
             # in the status,     whole, the output begins with
             DATA_LEFT_BEHIND,    false, FAULT db: why
-            TASK_FROZEN,         false, FAULT db: why
             TWO_LEADERS,         false, FAULT db: why
             PORT_NOT_AT_VIP,     true,  ?     db: why
             NO_MANAGER_MAY_FAIL, true,  The services are whole.

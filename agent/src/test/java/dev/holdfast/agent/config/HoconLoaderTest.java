@@ -161,7 +161,7 @@ class HoconLoaderTest {
                 Map.of());
         SwarmConfig swarm = new SwarmConfig(
                 true,
-                URI.create("tcp://127.0.0.1:2375"),
+                URI.create("unix:///run/other.sock"),
                 InetAddress.ofLiteral("10.0.0.60"),
                 new HealConfig(
                         HealMode.OBSERVE,
@@ -292,8 +292,8 @@ class HoconLoaderTest {
             vrrp.instances = []                           | vrrp.instances   | [...]     | WRONG_TYPE   | an object
             swarm.enabled = perhaps                       | swarm.enabled    | perhaps   | MALFORMED    | true or false
             swarm.docker-host = "/var/run/docker.sock"    | docker-host      | docker.sock | MALFORMED  | unix:///PATH
-            swarm.docker-host = "http://a:1"              | docker-host      | http://a:1 | MALFORMED   | tcp://HOST:PORT
-            swarm.docker-host = "tcp://a"                 | docker-host      | tcp://a   | MALFORMED    | tcp://HOST:PORT
+            swarm.docker-host = "http://a:1"              | docker-host      | http://a:1 | MALFORMED   | unix:///PATH
+            swarm.docker-host = "tcp://a:1"               | docker-host      | tcp://a:1 | MALFORMED    | unix:///PATH
             swarm.advertise-address = eth0                | advertise-address | eth0     | MALFORMED    | an address of this host
             swarm.advertise-address = "224.0.0.1"         | advertise-address | 224.0.0.1 | OUT_OF_RANGE | an address of this host
             swarm.heal.policy = brave                     | heal.policy      | brave     | OUT_OF_RANGE | observe, guarded
@@ -594,10 +594,10 @@ class HoconLoaderTest {
 
     @Test
     void dockerHostComesFromTheFileOrElseFromTheEnvironment() throws ConfigException {
-        HoconLoader loader = new HoconLoader(Map.of("DOCKER_HOST", "tcp://10.1.1.1:2375"), () -> "h");
+        HoconLoader loader = new HoconLoader(Map.of("DOCKER_HOST", "unix:///run/other.sock"), () -> "h");
 
         assertThat(loader.load("f", "holdfast {}").config().swarm().dockerHost())
-                .isEqualTo(URI.create("tcp://10.1.1.1:2375"));
+                .isEqualTo(URI.create("unix:///run/other.sock"));
         assertThat(loader.load("f", "holdfast.swarm.docker-host = \"unix:///d\"")
                         .config()
                         .swarm()

@@ -61,9 +61,9 @@ class ObserverTest {
             a port left behind   | 60 port-not-at-vip, 60                            | to-do done
             back after a heal    | 20 b, 60, 20 restart leaderless b, 60             | host-lost host-back
             a deployment         | 30 services-not-whole, 60                         |
-            an error that flaps  | 10 task-frozen, 10, 10 task-frozen, 60            | error error-over
-            a restart            | 60 b task-frozen, 60 b restart, 60 b task-frozen  | host-lost error
-            mended by a restart  | 60 task-frozen, 120 restart                       | error error-over
+            an error that flaps  | 10 check-failed, 10, 10 check-failed, 60            | error error-over
+            a restart            | 60 b check-failed, 60 b restart, 60 b check-failed  | host-lost error
+            mended by a restart  | 60 check-failed, 120 restart                       | error error-over
             an election          | 5 leaderless, 60                                  |
             a refusal            | 90 leaderless swarm-no-leader refuses, 60         | quorum-lost refused quorum-back
             unknown is not over  | 60 waits-for-host, 90 leaderless                  | error quorum-lost

@@ -269,8 +269,7 @@ class AgentMetricsTest {
         return new AgentStatus.Healing(
                 Round.of(world, Gate.ALL).with(Rules.FORCE, new Plan.Refuse(Reason.ENGINE_DOWN, "")),
                 Map.of(new Journal.Outcome(Action.FORCE, Result.SUCCESS), 1L),
-                Map.of(Reason.ENGINE_DOWN, 3L, Reason.BETTER_CANDIDATE, 2L),
-                List.of());
+                Map.of(Reason.ENGINE_DOWN, 3L, Reason.BETTER_CANDIDATE, 2L));
     }
 
     @Test

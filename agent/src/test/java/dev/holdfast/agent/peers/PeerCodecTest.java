@@ -21,7 +21,6 @@ import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
-import dev.holdfast.swarm.core.peer.TaskAssignments;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.lang.reflect.RecordComponent;
@@ -89,7 +88,6 @@ class PeerCodecTest {
                 new PeerRequest.WhatIf(
                         new Loss(Set.of("m2"), Set.of("b"), Set.of("gateway"), Set.of(), Set.of("a")), false, "a"),
                 new PeerRequest.Standing("node"),
-                new PeerRequest.Word("node", Set.of("service")),
                 new PeerRequest.Tokens("cluster", ""),
                 new PeerRequest.Inventory(),
                 new PeerRequest.TasksEnd(List.of("t")),
@@ -105,8 +103,6 @@ class PeerCodecTest {
                 new PeerReply.Standing("cluster", new NodeStatus(NodeStatus.Kind.LIMBO, false)),
                 new PeerReply.Tokens(new Secret("S"), List.of(new Endpoint("10.0.0.1", 2377))),
                 new PeerReply.Inventory("cluster", new SwarmObjects(List.of())),
-                new PeerReply.Word(new TaskAssignments(
-                        "ready", List.of("t1"), List.of(), Map.of("t2", 60_000L), Map.of("db", "db"), 5_000)),
                 new PeerReply.Inventory(
                         "cluster", new SwarmObjects(List.of(new SwarmObjects.Item("service", "id", "web", "f")))),
                 new PeerReply.Refused("not-a-manager", "no \"manager\""));

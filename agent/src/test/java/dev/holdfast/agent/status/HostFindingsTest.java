@@ -12,16 +12,13 @@ import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
-import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -78,20 +75,6 @@ class HostFindingsTest {
                 .isEmpty();
     }
 
-    @Test
-    void aTaskThatIsFrozenOrNotGuardedIsAProblem() {
-        List<OnceKeeper.Guarded> tasks = Stream.of(OnceKeeper.State.values())
-                .map(state -> new OnceKeeper.Guarded("db", state, Reason.ONCE_CUT_OFF))
-                .toList();
-        assertThat(HostFindings.of(status(
-                        new AgentStatus.Configuration("h.conf", List.of(), Optional.empty()),
-                        List.of(),
-                        true,
-                        healing(Reports.world(SwarmState.WORKER, null, 0), tasks))))
-                .extracting(problem -> problem.code().label())
-                .containsExactly("task-frozen", "task-not-guarded");
-    }
-
     @ParameterizedTest
     @CsvSource({
         "ELECTING, , 0, swarm-no-leader",
@@ -123,12 +106,12 @@ class HostFindingsTest {
                 .doesNotContain("handover");
     }
 
-    private static Optional<AgentStatus.Healing> healing(World world, List<OnceKeeper.Guarded> tasks) {
-        return Optional.of(new AgentStatus.Healing(Round.of(world, Gate.ALL), Map.of(), Map.of(), tasks));
+    private static Optional<AgentStatus.Healing> healing(World world) {
+        return Optional.of(new AgentStatus.Healing(Round.of(world, Gate.ALL), Map.of(), Map.of()));
     }
 
     private static List<Finding> findings(World world) {
         var file = new AgentStatus.Configuration("h.conf", List.of(), Optional.empty());
-        return HostFindings.of(status(file, List.of(), true, healing(world, List.of())));
+        return HostFindings.of(status(file, List.of(), true, healing(world)));
     }
 }

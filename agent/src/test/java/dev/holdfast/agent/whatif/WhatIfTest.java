@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -124,27 +123,6 @@ class WhatIfTest {
         assertThat(lose("a").at("/addresses/0/text").asText()).contains("moves to b");
         instance.withArrayProperty("faults").add("script haproxy");
         assertThat(lose("a b").at("/healing/reason").asText()).isEqualTo("not-master");
-    }
-
-    @Test
-    void aTaskThatMustNotRunTwiceIsFrozenOnEveryHost() {
-        SwarmService once = new SwarmService(
-                "db",
-                "db",
-                1,
-                Map.of("holdfast.once", "true"),
-                List.of(),
-                1,
-                false,
-                false,
-                false,
-                SwarmService.Template.of(List.of()));
-        services.add(new Placements.Service(once, List.of(), List.of(), NOTHING, List.of("id-worker")));
-
-        assertThat(Stream.of("a", "b", "c")
-                        .filter(host -> lose(host).path("notes").toString().contains("db must not run twice")))
-                .as("the hosts whose loss causes an election")
-                .hasSize(1);
     }
 
     @Test

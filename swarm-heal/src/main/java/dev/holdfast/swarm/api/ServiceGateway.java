@@ -42,7 +42,7 @@ public interface ServiceGateway {
         return true;
     }
 
-    /** The running containers of services on this engine, frozen ones too; every engine answers, in any Swarm state. */
+    /** The running containers of services on this engine; every engine answers, in any Swarm state. */
     ApiReply<List<TaskContainer>> containers();
 
     /** The addresses of the engines that this one gossips with, and its own; empty without an ingress network. */

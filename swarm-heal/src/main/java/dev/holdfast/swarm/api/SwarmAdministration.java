@@ -94,15 +94,6 @@ public interface SwarmAdministration {
     /** Passes each object of the Swarm on. {@return the ids of the nodes that were healthy afterwards} */
     ApiReply<Set<String>> readSpecs(Consumer<Spec> each);
 
-    /** Creates or updates an object. A service keeps its pin, or is pinned to {@code home}. */
-    @Changes
-    ApiReply<String> put(Spec spec, @Nullable String home);
-
-    @Changes
-    default ApiReply<String> remove(DroppedChange.Kind kind, String name) {
-        return new ApiReply.NotAsked<>();
-    }
-
     /**
      * One object, without ids and without what Holdfast has added.
      *

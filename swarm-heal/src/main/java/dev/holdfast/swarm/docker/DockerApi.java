@@ -12,7 +12,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.model.Container;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.docker.EngineJson.Verbatim;
 import java.io.IOException;
@@ -169,9 +168,7 @@ record DockerApi(EngineClient client, Duration timeout) {
                     text(labels.get("com.docker.swarm.service.id")),
                     text(labels.get("com.docker.swarm.service.name")),
                     text(labels.get("com.docker.swarm.node.id")),
-                    SwarmService.isOn(text(labels.get("holdfast.once"))),
                     "paused".equals(container.getState()),
-                    false,
                     Mounts.hasUnnamedVolume(container));
         });
     }

@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Reads the containers that want an address. Every engine answers, with or without a Swarm. */
@@ -33,12 +32,11 @@ final class DockerClaimants {
 
     private DockerClaimants() {}
 
-    static ApiReply<List<Claimant>> read(DockerApi api, Predicate<String> frozen) {
+    static ApiReply<List<Claimant>> read(DockerApi api) {
         return api.list(
                         "/containers/json" + DockerApi.filter("label", Claimant.LABEL),
                         EngineJson.LabelledContainer.class,
-                        container -> Map.entry(
-                                text(container.getId()), claimant(container, frozen.test(text(container.getId())))))
+                        container -> Map.entry(text(container.getId()), claimant(container)))
                 .map(byId -> {
                     Map<String, String> signals = byId.isEmpty() ? Map.of() : signals(api);
                     return byId.stream()
@@ -75,7 +73,7 @@ final class DockerClaimants {
                         && signal.equals(OTHER_SIGNALS.getOrDefault(name, name)));
     }
 
-    private static Claimant claimant(Container container, boolean frozen) {
+    private static Claimant claimant(Container container) {
         Map<String, String> labels = orEmpty(container.getLabels());
         String status = text(container.getStatus());
         return new Claimant(
@@ -89,9 +87,7 @@ final class DockerClaimants {
                 text(labels.get("com.docker.swarm.task.id")),
                 text(labels.get(Claimant.LABEL)),
                 // Before API 1.52, the list has the health only in this text.
-                "running".equals(container.getState())
-                        && !frozen
-                        && (!status.contains("health") || status.contains("(healthy)")),
+                "running".equals(container.getState()) && (!status.contains("health") || status.contains("(healthy)")),
                 false,
                 orZero(container.getCreated()),
                 Serving.limited(Stream.ofNullable(container.getPorts())

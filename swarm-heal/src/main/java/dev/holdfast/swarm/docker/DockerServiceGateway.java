@@ -41,7 +41,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -64,18 +63,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     /** Set when the task history is too large to read. Then only wanted tasks are read. */
     private volatile boolean historyIsLong;
 
-    private final Predicate<String> frozen;
-
     /** The file that the engine reads at its next start; null if unknown. */
     private final @Nullable Path settingsFile;
 
     public DockerServiceGateway(EngineClient client) {
-        this(client, _ -> false);
-    }
 
-    /** @param frozen whether a container, by its id, is frozen */
-    public DockerServiceGateway(EngineClient client, Predicate<String> frozen) {
-        this.frozen = frozen;
         this.settingsFile = client.dockerHost().toString().matches("unix://(/var)?/run/docker\\.sock")
                 ? Path.of("/etc/docker/daemon.json")
                 : null;
@@ -90,7 +82,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<List<Claimant>> claimants() {
-        return DockerClaimants.read(api, frozen);
+        return DockerClaimants.read(api);
     }
 
     @Override
@@ -292,19 +284,12 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<List<TaskContainer>> containers() {
-        return api.containers()
-                .map(all -> all.stream()
-                        .map(task -> task.withFrozen(frozen.test(task.container())))
-                        .toList());
+        return api.containers();
     }
 
     static SwarmService service(EngineService service) {
         Map<String, String> labels = new HashMap<>(orEmpty(service.spec().getLabels()));
         labels.keySet().removeIf(name -> !name.startsWith("holdfast."));
-        // The label also counts where only the containers have it.
-        if (SwarmService.isOn(text(orEmpty(service.container().getLabels()).get("holdfast.once")))) {
-            labels.put("holdfast.once", "true");
-        }
         labels.compute(
                 SwarmService.CLAIM,
                 (_, _) -> orEmpty(service.container().getLabels()).get(Claimant.LABEL));

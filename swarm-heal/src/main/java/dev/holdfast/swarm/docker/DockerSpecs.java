@@ -8,25 +8,19 @@ import dev.holdfast.swarm.api.SwarmAdministration.Spec;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DroppedChange.Kind;
 import dev.holdfast.swarm.core.cluster.Secret;
-import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.docker.EngineJson.Verbatim;
 import dev.holdfast.swarm.host.StateFolder;
-import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
-/** Reads the Swarm's specs in a form that fits every copy of it, with names in the place of ids, and sends them back. */
+/** Reads the Swarm's specs in a form that fits every copy of it, with names in the place of ids. */
 record DockerSpecs(DockerApi api) {
     private static final String CONTAINER = "/TaskTemplate/ContainerSpec/";
     private static final List<String> REFERENCES = List.of("Secret", "Config");
@@ -155,96 +149,5 @@ record DockerSpecs(DockerApi api) {
         return node instanceof ObjectNode object
                 ? object.removeIf(part -> part.isNull() || (part.isContainerNode() && part.isEmpty()))
                 : node;
-    }
-
-    ApiReply<String> remove(Kind kind, String name) {
-        return kind == Kind.NODE
-                ? byHand("docker node rm " + name)
-                : idOf(kind, name)
-                        .then(id -> id.isEmpty()
-                                ? new ApiReply.Ok<>("done")
-                                : api.command("DELETE", "/" + kind.label() + "s/" + id.get(), null));
-    }
-
-    ApiReply<String> put(Spec kept, @Nullable String home) {
-        if (kept.json() == null) {
-            return byHand(
-                    kept.kind().isSecret()
-                            ? "its content is secret, and was not kept"
-                            : "there was no room to keep its spec");
-        }
-        ObjectNode spec;
-        try {
-            spec = EngineJson.JSON.readValue(kept.json().reveal(), ObjectNode.class);
-        } catch (IOException _) {
-            return byHand("the kept spec can't be read");
-        }
-        return idOf(kept.kind(), kept.name()).then(id -> switch (kept.kind()) {
-            case NODE ->
-                id.isEmpty()
-                        ? byHand("that host must join the Swarm again")
-                        : api.update("/nodes/" + id.get(), "", now -> {
-                            boolean held = now.path("Labels").has(SwarmNode.HELD);
-                            DockerSwarmAdministration.setHold(now.setAll(spec), held);
-                        });
-            case SERVICE -> withIds(spec).then(_ -> putService(id, spec, home));
-            default ->
-                id.isEmpty()
-                        ? api.command("POST", "/" + kept.kind().label() + "s/create", spec)
-                        : byHand("remove the other " + kept.subject() + ", and put it back then");
-        });
-    }
-
-    private ApiReply<String> putService(Optional<String> id, ObjectNode spec, @Nullable String home) {
-        if (id.isEmpty()) {
-            return api.command("POST", "/services/create", pinned(spec, home));
-        }
-        return api.update("/services/" + id.get(), "&registryAuthFrom=spec", now -> {
-            spec.withObject("/TaskTemplate")
-                    .put("ForceUpdate", now.at("/TaskTemplate/ForceUpdate").asLong());
-            pinned(spec, now.path("Labels").path(SwarmService.PIN).asText(home));
-            now.removeAll().setAll(spec);
-        });
-    }
-
-    private static ObjectNode pinned(ObjectNode spec, @Nullable String host) {
-        if (host != null) {
-            DockerServiceGateway.addPin(spec, host);
-        }
-        return spec;
-    }
-
-    private ApiReply<?> withIds(ObjectNode spec) {
-        ApiReply<ObjectNode> all = new ApiReply.Ok<>(spec);
-        for (String field : REFERENCES) {
-            Kind kind = Kind.valueOf(field.toUpperCase(Locale.ROOT));
-            for (ObjectNode one : objects(spec, CONTAINER + field + "s")) {
-                String name = text(one, field + "Name");
-                all = all.then(_ -> idOf(kind, name))
-                        .then(id -> id.isEmpty()
-                                ? byHand("create " + kind.subject(name) + ", and put it back then")
-                                : new ApiReply.Ok<>(one.put(field + "ID", id.get())));
-            }
-        }
-        return all;
-    }
-
-    /** Not by its path: the engine would take a name such as {@code db} for the beginning of an id. */
-    private ApiReply<Optional<String>> idOf(Kind kind, String name) {
-        if (kind == Kind.NODE) {
-            return api.list("/nodes", ObjectNode.class, node -> node)
-                    .map(nodes -> Optional.ofNullable(byHost(nodes).get(name)).map(node -> text(node, "ID")));
-        }
-        String filter = kind == Kind.NETWORK ? DockerApi.filter("scope", "swarm") : DockerApi.filter("name", name);
-        return api.list(
-                        "/" + kind.label() + "s" + filter,
-                        Verbatim.class,
-                        item -> Optional.ofNullable(item.id())
-                                .filter(_ -> name.equals(item.name()) || name.equals(text(spec(item), "Name"))))
-                .map(ids -> ids.stream().flatMap(Optional::stream).findFirst());
-    }
-
-    private static <T> ApiReply<T> byHand(String advice) {
-        return new ApiReply.NotAsked<>("by hand: " + advice);
     }
 }

@@ -13,7 +13,6 @@ import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Secret;
@@ -28,7 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The engine's administrative calls. A join answers late: the engine tries for 20 s, and goes on in the background. */
 public final class DockerSwarmAdministration implements SwarmAdministration {
@@ -199,15 +197,5 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     @Override
     public ApiReply<Set<String>> readSpecs(Consumer<Spec> each) {
         return new DockerSpecs(api).read(each);
-    }
-
-    @Override
-    public ApiReply<String> put(Spec spec, @Nullable String home) {
-        return new DockerSpecs(api).put(spec, home);
-    }
-
-    @Override
-    public ApiReply<String> remove(DroppedChange.Kind kind, String name) {
-        return new DockerSpecs(api).remove(kind, name);
     }
 }

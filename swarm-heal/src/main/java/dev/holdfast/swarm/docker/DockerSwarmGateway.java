@@ -57,7 +57,6 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private final EngineCrashLog log = new EngineCrashLog();
     private final RaftLog raftLog = new RaftLog();
     private final StaleLeaderDetector heartbeats;
-    private final boolean localEngine;
     private volatile String dataFolder = "";
     private volatile boolean liveRestore;
     private volatile NodeAddresses forcedWith = NodeAddresses.DEFAULTS;
@@ -76,7 +75,6 @@ public final class DockerSwarmGateway implements SwarmGateway {
         this.heartbeats = heartbeats;
         this.pollApi = new DockerApi(client, readTimeout);
         this.forceApi = new DockerApi(client, FORCE_TIMEOUT);
-        this.localEngine = client.isLocal();
     }
 
     @Override
@@ -87,7 +85,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
             liveRestore = answer.path("LiveRestoreEnabled").asBoolean();
             return info(answer);
         });
-        if (localEngine && info instanceof ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail)) {
+        if (info instanceof ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail)) {
             String crashCause = fault == ConnectionFault.NOT_RUNNING ? log.crashCause() : "";
             return new EngineReplies(
                     crashCause.isEmpty()
@@ -126,21 +124,19 @@ public final class DockerSwarmGateway implements SwarmGateway {
     public long freeBytes() {
         // In a container the folder is usually missing, and both numbers are 0.
         File folder = new File(dataFolder);
-        return localEngine && !dataFolder.isEmpty() && folder.getTotalSpace() > 0
-                ? folder.getFreeSpace()
-                : Long.MAX_VALUE;
+        return !dataFolder.isEmpty() && folder.getTotalSpace() > 0 ? folder.getFreeSpace() : Long.MAX_VALUE;
     }
 
     @Override
     public long lastIndex() {
-        return localEngine ? raftLog.lastIndex(Path.of(dataFolder)) : 0;
+        return raftLog.lastIndex(Path.of(dataFolder));
     }
 
     @Override
     public boolean isKeyEncrypted() {
         // PEM marks both of its formats with this word.
         try (Stream<String> lines = Files.lines(Path.of(dataFolder, "swarm/certificates/swarm-node.key"))) {
-            return localEngine && lines.anyMatch(line -> line.matches("(-----BEGIN |Proc-Type: 4,)ENCRYPTED.*"));
+            return lines.anyMatch(line -> line.matches("(-----BEGIN |Proc-Type: 4,)ENCRYPTED.*"));
         } catch (IOException | UncheckedIOException e) {
             return false;
         }
@@ -182,7 +178,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     Optional<NodeAddresses> nodeAddresses() {
-        return localEngine ? DockerNodeAddresses.read(dataFolder) : Optional.empty();
+        return DockerNodeAddresses.read(dataFolder);
     }
 
     private ObjectNode forceBody(ForceRequest request) {

@@ -13,7 +13,6 @@ import java.io.InputStream;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -49,7 +48,7 @@ public final class EngineClient {
         T read(InputStream body) throws IOException;
     }
 
-    /** Connects at the first request; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
+    /** Connects at the first request. */
     public EngineClient(URI dockerHost) {
         this.dockerHost = dockerHost;
     }
@@ -58,11 +57,7 @@ public final class EngineClient {
         return dockerHost;
     }
 
-    boolean isLocal() {
-        return "unix".equals(dockerHost.getScheme());
-    }
-
-    /** Created at the first request, so that missing certificates fail that request and not the agent's start. */
+    /** Created at the first request, because loading its classes would delay the agent's start. */
     private synchronized DockerHttpClient client() {
         if (client == null) {
             client = connect();
@@ -71,21 +66,14 @@ public final class EngineClient {
     }
 
     private DockerHttpClient connect() {
-        ApacheDockerHttpClient.Builder builder = new ApacheDockerHttpClient.Builder()
+        return new ApacheDockerHttpClient.Builder()
                 .dockerHost(dockerHost)
                 // No call waits for another. The callers are few, and each makes one call at a time.
                 .maxConnections(Integer.MAX_VALUE)
-                .connectionTimeout(CONNECT_TIMEOUT);
-        String certificates = System.getenv("DOCKER_CERT_PATH");
-        if ("tcp".equals(dockerHost.getScheme())
-                && "1".equals(System.getenv("DOCKER_TLS_VERIFY"))
-                && certificates != null) {
-            builder.sslConfig(new DockerTls(Path.of(certificates)));
-        } else if (isLocal()) {
-            // Without this, the client loads all system certificates even for a Unix socket.
-            builder.sslConfig(() -> new SSLContext(null, null, "none") {});
-        }
-        return builder.build();
+                .connectionTimeout(CONNECT_TIMEOUT)
+                // Without this, the client loads all system certificates even for a Unix socket.
+                .sslConfig(() -> "unix".equals(dockerHost.getScheme()) ? new SSLContext(null, null, "none") {} : null)
+                .build();
     }
 
     /** The transport's time-out does not apply to Unix sockets, so enforce it here. An interrupt closes the socket. */
@@ -98,10 +86,8 @@ public final class EngineClient {
             begun.set(true);
             return reader.read(stream);
         }));
-        // An interrupt closes a TCP socket only in a virtual thread. Those may all be held up by a file system that
-        // hangs.
-        Thread.Builder thread = isLocal() ? Thread.ofPlatform().daemon() : Thread.ofVirtual();
-        thread.name("engine").start(answer);
+        // Virtual threads may all be held up by a file system that hangs.
+        Thread.ofPlatform().daemon().name("engine").start(answer);
         try {
             return answer.get(timeout.toMillis() + 500, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
@@ -179,7 +165,6 @@ public final class EngineClient {
                 return ConnectionFault.NO_ANSWER;
             }
             if (t instanceof SocketException
-                    || t instanceof UnknownHostException
                     || t instanceof NoSuchFileException
                     || text.contains("no such file")
                     || text.contains("connection refused")) {
@@ -190,9 +175,6 @@ public final class EngineClient {
     }
 
     private boolean isUnixSocketForbidden() {
-        if (!isLocal()) {
-            return false;
-        }
         Path socket = Path.of(dockerHost.getPath());
         return Files.exists(socket) && !Files.isWritable(socket);
     }

@@ -137,8 +137,7 @@ final class RestartHarms {
         Kind kind;
         if (orZero(spec.container().getStopGracePeriod()) > ENGINE_STOP_GRACE.toNanos()) {
             kind = Kind.SLOW_STOP;
-        } else if (service.once()) {
-            kind = Kind.ONCE;
+
         } else if (service.replicas() == SwarmService.JOB) {
             kind = Kind.JOB;
         } else if ((restart.getCondition() != null && restart.getCondition() != ServiceRestartCondition.ANY)

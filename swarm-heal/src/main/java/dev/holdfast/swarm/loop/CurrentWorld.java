@@ -34,7 +34,7 @@ final class CurrentWorld {
         try {
             world = world.after(seen);
         } catch (RuntimeException e) {
-            // Any thread may be here, also one with a call to make or a task to freeze.
+            // Any thread may be here, also one with a call to make.
             listener.failed(e);
         }
     }

@@ -2,32 +2,22 @@ package dev.holdfast.swarm.loop;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
+import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Call;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.world.Absence;
-import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
-import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.sense.Ports;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** An operator's commands about the changes that a force has dropped. */
 public final class DroppedChanges {
     private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
-    /** An order that has not been carried out by then must not run later. */
-    private static final Duration WITHIN = Duration.ofSeconds(90);
-
-    /** Why a change is not back; null if it is. */
-    public record Outcome(DroppedChange change, @Nullable String failure) {}
 
     private final Ports ports;
     private final CurrentWorld world;
@@ -47,18 +37,9 @@ public final class DroppedChanges {
         return absence.overruled() == null ? new ApiReply.Ok<>(List.of()) : senses.ask(absence.question());
     }
 
-    /** Has the loop repeat one change, and waits for that. */
-    public synchronized Outcome putBack(DroppedChange change) {
-        Optional<History.Entry> before = world.get().history().last(Action.PUT_BACK);
-        world.tell(new Observation.PutBackOrdered(new Call.PutBack(change.subject())));
-        ports.clock().await(() -> world.get().timers().putBack() == null, WITHIN);
-        World after = world.get();
-        world.tell(new Observation.PutBackOrdered(null));
-        History.Entry entry = after.history().last(Action.PUT_BACK).orElse(null);
-        if (entry == null || before.equals(Optional.of(entry))) {
-            return new Outcome(change, "the agent can't act now; see holdfast heal status");
-        }
-        return new Outcome(change, entry.result() == Result.SUCCESS ? null : entry.answer());
+    /** {@return the spec that a dropped change had set, as JSON; empty if it was not kept} */
+    public Optional<Secret> spec(DroppedChange change) {
+        return senses.keptSpecs().spec(change.subject());
     }
 
     /** Ends the notice on all hosts, which delete the kept specs. {@return the hosts that have it and did not answer} */

@@ -18,7 +18,6 @@ import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.sense.JoinAccess;
-import dev.holdfast.swarm.sense.KeptSpecs;
 import dev.holdfast.swarm.sense.Ports;
 import java.io.IOException;
 import java.time.Duration;
@@ -210,7 +209,6 @@ final class Executor {
             case Call.Promote node -> ports.administration().setRole(node.subject(), "manager");
             case Call.Demote node -> ports.administration().setRole(node.subject(), "worker");
             case Call.Remove node -> ports.administration().removeNode(node.subject());
-            case Call.PutBack change -> putBack(change.subject(), now);
 
             // Data.
             case Call.Pause node -> ports.administration().hold(node.subject(), true);
@@ -257,18 +255,5 @@ final class Executor {
         return senses.ask(new Question.Poll()).snapshot().state() == SwarmState.INACTIVE
                 ? new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, answer.text() + "; the node stays stopped")
                 : verifyLeads(answer);
-    }
-
-    /** A service with data comes back with a pin, which goes once it runs at home. */
-    private ApiReply<String> putBack(String subject, World now) {
-        KeptSpecs.Change change = senses.keptSpecs().dropped(subject).orElse(null);
-        if (change == null) {
-            return new ApiReply.Ok<>("it is back already");
-        }
-        return change.after() == null
-                ? ports.administration()
-                        .remove(change.what().kind(), change.what().name())
-                : ports.administration()
-                        .put(change.after(), KeptSpecs.homes(now).getOrDefault(subject, change.home()));
     }
 }

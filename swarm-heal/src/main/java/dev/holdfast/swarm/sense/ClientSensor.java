@@ -83,8 +83,7 @@ record ClientSensor(ServiceGateway engine, ManagerProbe probe, Threads threads) 
         for (TaskContainer task : here.stream()
                 .sorted(Comparator.comparing(TaskContainer::container))
                 .toList()) {
-            Set<String> networks =
-                    task.paused() || task.frozen() ? Set.of() : networksOf.getOrDefault(task.taskId(), Set.of());
+            Set<String> networks = task.paused() ? Set.of() : networksOf.getOrDefault(task.taskId(), Set.of());
             present.addAll(networks);
             if (asked.containsAll(networks) || failures >= MAX_FAILURES) {
                 continue;

@@ -4,10 +4,8 @@ import dev.holdfast.swarm.api.SwarmAdministration.Spec;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.DroppedChange.How;
-import dev.holdfast.swarm.core.data.Exposure;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.world.Question;
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
@@ -19,13 +17,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the specs that change while a manager is lost, and tells after a force which of those changes are missing. Specs may hold
- * passwords: they go to {@value #FILE} and back to the engine, and nowhere else. On a good day there is no such file. Thread-safe.
+ * passwords: they go to {@value #FILE} and to root's {@code holdfast dropped}, and nowhere else. On a good day there is no such file. Thread-safe.
  */
 public final class KeptSpecs {
     /** The file in the state folder; only its owner can read it. */
@@ -43,13 +40,12 @@ public final class KeptSpecs {
      *
      * @param before the fingerprint; null if there was no such object
      * @param after null if it was removed
-     * @param home the host with a service's data; null if it needs no pin
      */
     public record Change(
             DroppedChange what,
             @Nullable String before,
             @Nullable Spec after,
-            @Nullable String home,
+
             Instant at) {
         private boolean isInEffect(@Nullable String fingerprint) {
             if (after == null || fingerprint == null) {
@@ -91,9 +87,11 @@ public final class KeptSpecs {
         this.ports = ports;
     }
 
-    /** {@return a change that is still missing} */
-    public synchronized Optional<Change> dropped(String subject) {
-        return Optional.ofNullable(book().dropped().get(subject));
+    /** {@return the spec of a change that is still missing} */
+    public synchronized Optional<Secret> spec(String subject) {
+        return Optional.ofNullable(book().dropped().get(subject))
+                .map(Change::after)
+                .map(Spec::json);
     }
 
     private Book book() {
@@ -104,7 +102,7 @@ public final class KeptSpecs {
         return book;
     }
 
-    /** Reads all specs. {@return the missing changes, in an order in which they can be put back} */
+    /** Reads all specs. {@return the missing changes, in an order in which they can be repeated} */
     synchronized ApiReply<List<DroppedChange>> look(Question.Dropped question, World world) {
         Book old = book().clusterId().equals(question.clusterId()) ? book() : Book.EMPTY;
         boolean forced = question.open() && !question.noticed().equals(old.noticed());
@@ -200,11 +198,6 @@ public final class KeptSpecs {
             dropped.values()
                     .removeIf(change ->
                             change.isInEffect(fingerprint(known, change.what().subject())));
-            if (!changes.isEmpty()) {
-                Map<String, String> homes = homes(world);
-                changes.replaceAll((subject, one) -> new Change(
-                        one.what(), one.before(), one.after(), homes.getOrDefault(subject, one.home()), one.at()));
-            }
         }
 
         private void record(Spec object, @Nullable Spec after) {
@@ -220,7 +213,6 @@ public final class KeptSpecs {
                     new DroppedChange(object.kind(), object.name(), how),
                     before,
                     after,
-                    earlier == null ? null : earlier.home(),
                     world.now().wall());
             int chars = Stream.concat(changes.values().stream(), dropped.values().stream())
                     .mapToInt(Change::chars)
@@ -230,7 +222,7 @@ public final class KeptSpecs {
                         object.subject(),
                         after == null || chars + change.chars() <= MAX_SPEC_CHARS
                                 ? change
-                                : new Change(change.what(), before, after.withoutJson(), change.home(), change.at()));
+                                : new Change(change.what(), before, after.withoutJson(), change.at()));
             }
         }
 
@@ -238,14 +230,5 @@ public final class KeptSpecs {
             Spec spec = specs.get(subject);
             return spec == null ? null : spec.fingerprint();
         }
-    }
-
-    /** {@return by subject, the host of each service that Swarm could start without its data} */
-    public static Map<String, String> homes(World world) {
-        TaskMap map = world.memory().tasks();
-        return Exposure.all(map).stream()
-                .flatMap(one -> one.tie(map).stream())
-                .collect(Collectors.toMap(
-                        tie -> DroppedChange.Kind.SERVICE.subject(tie.service()), Call.Tie::host, (first, _) -> first));
     }
 }

@@ -131,16 +131,6 @@ class DockerServiceGatewayTest {
                 .isEqualTo(kept.replace("HINT", "see docker service ps --no-trunc"));
     }
 
-    @Test
-    void theLabelOnceAlsoCountsOnTheContainers() throws Exception {
-        String service = """
-                {"Spec":{"TaskTemplate":{"ContainerSpec":{"Labels":{"holdfast.once":"true"}}}}}
-                """;
-        assertThat(DockerServiceGateway.service(EngineJson.JSON.readValue(service, EngineService.class))
-                        .once())
-                .isTrue();
-    }
-
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             {}                                                                                                | true

@@ -41,7 +41,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An engine, or what answers in its place, can't take more memory than there is. */
@@ -132,11 +131,11 @@ class EngineAnswerLimitsTest {
                 .mapToObj(i -> "\"" + i + part.repeat(inName) + "\":\"" + part.repeat(inValue) + "\",")
                 .collect(Collectors.joining());
         serve(200, """
-                [{"Labels":{%s"com.docker.swarm.task.id":"t1","holdfast.once":"true"},"Id":"c1"},{"Id":"c2"}]""".formatted(labels));
+                [{"Labels":{%s"com.docker.swarm.task.id":"t1"},"Id":"c1"},{"Id":"c2"}]""".formatted(labels));
         assertThat(api.containers())
                 .isEqualTo(new ApiReply.Ok<>(List.of(
-                        new TaskContainer("c1", "t1", "", "", "", true, false, false),
-                        new TaskContainer("c2", "", "", "", "", false, false, false))));
+                        new TaskContainer("c1", "t1", "", "", "", false),
+                        new TaskContainer("c2", "", "", "", "", false))));
     }
 
     @Test
@@ -179,19 +178,12 @@ class EngineAnswerLimitsTest {
                 .contains("too large");
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"UNIX", "INET"})
-    void callsThatHangHoldUpNoOtherAndLeaveNoConnection(StandardProtocolFamily family, @TempDir Path folder)
-            throws IOException {
-        try (ServerSocketChannel engine = ServerSocketChannel.open(family)) {
-            boolean unix = family == StandardProtocolFamily.UNIX;
-            engine.bind(
-                    unix
-                            ? UnixDomainSocketAddress.of(folder.resolve("s"))
-                            : new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    @Test
+    void callsThatHangHoldUpNoOtherAndLeaveNoConnection(@TempDir Path folder) throws IOException {
+        try (ServerSocketChannel engine = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            engine.bind(UnixDomainSocketAddress.of(folder.resolve("s")));
             DockerApi patient = new DockerApi(
-                    new EngineClient(URI.create((unix ? "unix://" : "tcp:/") + engine.getLocalAddress())),
-                    Duration.ofHours(1));
+                    new EngineClient(URI.create("unix://" + engine.getLocalAddress())), Duration.ofHours(1));
             Map<Thread, SocketChannel> calls = new HashMap<>();
             for (int i = 0; i < 30; i++) {
                 calls.put(Thread.ofVirtual().start(patient::containers), engine.accept());

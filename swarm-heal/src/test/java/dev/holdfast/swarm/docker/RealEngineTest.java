@@ -19,14 +19,12 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.peer.TaskAssignments;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -128,7 +126,7 @@ class RealEngineTest {
                     create
                             + "--name=db --group=29 --generic-resource=gpu=1 --reserve-memory=8M --network=net -p 53:53/udp"
                             + " --constraint=node.platform.os==linux --mount=type=tmpfs,dst=/t,tmpfs-size=5G"
-                            + " --container-label=holdfast.once=true " + huge + box,
+                            + " --container-label=tier=db " + huge + box,
                     create + "--name=job --mode=replicated-job --mount=src=v,dst=/v" + box,
                     "run -d --stop-signal=KILL --name=lone --restart=always --network=net --network-alias=other"
                             + " --cap-add=CAP_CHOWN -v web:/w:ro,nocopy --log-driver=local " + huge + box)) {
@@ -166,13 +164,6 @@ class RealEngineTest {
                                     new DockerApi(client, DockerApi.READ_TIMEOUT), DockerApi.filter("role", "manager"))
                             .text())
                     .contains("leader=true");
-            var once = new DockerOnceEngine(client, () -> node, StaleLeaderDetector.unchecked());
-            List<String> task =
-                    List.of(engine.docker("service", "ps", "-q", "--no-trunc", "-f", "desired-state=running", "db"));
-            await().untilAsserted(() -> assertThat(once.ask(node, Set.of(db, "removed")))
-                    .isNotNull()
-                    .returns(task, TaskAssignments::wanted)
-                    .returns(7_000L, TaskAssignments::heartbeatMillis));
             String[] labels = {"service", "inspect", "--format={{.Spec.Labels}}", "db"};
             String before = engine.docker(labels);
 

@@ -53,7 +53,7 @@ class ServiceChecksTest {
         list(
                 "tasks",
                 new SwarmTask("t1", "web", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of("n", "10.0.1.3")));
-        list("containers", new TaskContainer("c1", "t1", "web", "web", "m1", false, false, false));
+        list("containers", new TaskContainer("c1", "t1", "web", "web", "m1", false));
         rig.methods.put("checkStandalone", _ -> {
             rounds++;
             return List.of();
@@ -144,7 +144,7 @@ class ServiceChecksTest {
 
     @Test
     void aPausedContainerIsAFault() {
-        list("containers", new TaskContainer("c1", "t1", "web", "web", "m1", false, true, false));
+        list("containers", new TaskContainer("c1", "t1", "web", "web", "m1", true));
         rig.loop.tell(new Observation.Changed(Question.Change.CONTAINER, rig.clock.moment()));
         assertThat(ServiceHealth.of(rig.run(10).loop.world()).orElseThrow().text())
                 .contains("docker unpause c1");

@@ -38,7 +38,7 @@ class InContainerCheckTest {
     private final List<SwarmTask> tasks = new ArrayList<>(
             List.of(task("web", "1", "10.0.1.3"), task("web", "2", "10.0.1.4"), task("db", "1", "10.0.1.7")));
     private final List<TaskContainer> here =
-            new ArrayList<>(List.of(new TaskContainer("c1", "web1", "web", "web", "n1", false, false, false)));
+            new ArrayList<>(List.of(new TaskContainer("c1", "web1", "web", "web", "n1", false)));
     private final List<List<String>> asked = new ArrayList<>();
     private final Set<String> withoutShell = new HashSet<>();
     private List<CheckResult> checks = List.of();
@@ -147,7 +147,7 @@ class InContainerCheckTest {
     @Test
     void imagesWithoutAShellDoNotEndTheSearchForOneThatHasIt() {
         for (int i = 2; i <= 4; i++) {
-            here.add(new TaskContainer("c" + i, "web1", "web", "web", "n1", false, false, false));
+            here.add(new TaskContainer("c" + i, "web1", "web", "web", "n1", false));
         }
         withoutShell.addAll(List.of("c1", "c2", "c3"));
         assertThat(faults(found("web", "10.0.1.9"), "asked")).isNotEmpty();
@@ -206,7 +206,7 @@ class InContainerCheckTest {
         assertThat(faults("OCI runtime exec failed: \"sh\": executable file not found in $PATH"))
                 .isEmpty();
         assertThat(faults("name web", "name db")).as("cut off").isEmpty();
-        here.set(0, new TaskContainer("c1", "web1", "web", "web", "n1", false, true, false));
+        here.set(0, new TaskContainer("c1", "web1", "web", "web", "n1", true));
         asked.clear();
         assertThat(faults("asked")).isEmpty();
         assertThat(asked).as("a paused container").isEmpty();

@@ -113,8 +113,8 @@ class KeptSpecsTest {
         json = "x".repeat(600_000);
         look(AWAY, "a2 b2 c1");
         assertThat(look(FORCED, "a1 b1 c1")).isEqualTo("a changed; b changed");
-        assertThat(kept.dropped("service a").orElseThrow().after().json()).isEqualTo(new Secret(json));
-        assertThat(kept.dropped("service b").orElseThrow().after().json()).isNull();
+        assertThat(kept.spec("service a")).contains(new Secret(json));
+        assertThat(kept.spec("service b")).isEmpty();
         assertThat(look(new Question.Dropped("c", List.of(), FORCED.noticed(), false), "a1 b1 c1"))
                 .isEmpty();
         assertThat(rig.folder.read(KeptSpecs.FILE)).isNull();

@@ -20,9 +20,6 @@ interface Agent {
     /** An operator sets the policy {@code observe}, or takes that back. */
     void observe(boolean only);
 
-    /** An operator orders to put back what a force has dropped. */
-    void putBack();
-
     /** An event of the engine. */
     void changed(Question.Change change);
 

@@ -33,7 +33,6 @@ final class CallJudge {
         PROMOTE(true, "promote"),
         DEMOTE(true, "demote"),
         REMOVE(true, "remove"),
-        PUT_BACK(false, "put-back"),
         PAUSE(false, "pause"),
         RESUME(false, "resume"),
         PIN(false, "pin"),

@@ -304,8 +304,7 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     @Override
     public ApiReply<List<TaskContainer>> containers() {
         return local(() -> engine.containers.stream()
-                .map(t -> new TaskContainer(
-                        t.id(), t.id(), "s" + t.service(), "s" + t.service(), t.node(), false, false, false))
+                .map(t -> new TaskContainer(t.id(), t.id(), "s" + t.service(), "s" + t.service(), t.node(), false))
                 .toList());
     }
 
@@ -480,11 +479,6 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
                 .filter(SwarmNode::isHealthy)
                 .map(SwarmNode::id)
                 .collect(Collectors.toSet()));
-    }
-
-    @Override
-    public ApiReply<String> put(Spec spec, String home) {
-        return commit(Change.PUT_BACK, spec.name(), Store::withConfig);
     }
 
     @Override

@@ -57,7 +57,7 @@ public record Fault(Kind kind, int at, int lasts, int host, int other, int netwo
         BY_HAND,
         /** An operator makes a manager leave and join again, if its vote can be spared. Its old entry stays in raft. */
         REJOINED,
-        /** An operator creates a config. At the end he has it put back, if a force has dropped it. */
+        /** An operator creates a config. */
         CONFIG,
         /** The engine has left a VXLAN link behind. */
         STALE_LINK,

@@ -16,7 +16,6 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
@@ -177,11 +176,6 @@ final class HealerOnHost implements Agent, Peers, HealListener {
     @Override
     public void observe(boolean only) {
         loop.tell(new Observation.PolicySet(only ? HealMode.OBSERVE : setup.mode()));
-    }
-
-    @Override
-    public void putBack() {
-        loop.tell(new Observation.PutBackOrdered(new Call.PutBack(EngineApi.CONFIG.subject())));
     }
 
     @Override

@@ -230,9 +230,6 @@ final class Simulation implements AutoCloseable {
         tell(fault.kind(), "ends");
         lasting.remove(fault);
         apply();
-        if (fault.kind() == Fault.Kind.CONFIG && host(fault.host()).isAttended()) {
-            host(fault.host()).process.agent.putBack();
-        }
     }
 
     private void apply() {

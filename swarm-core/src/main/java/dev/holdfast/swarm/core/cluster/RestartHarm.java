@@ -30,12 +30,9 @@ public record RestartHarm(Kind kind, String subject) {
                 Victim.HOST,
                 "it would start the stopped container %1$s; docker update --restart no %1$s prevents that"),
         STOPS_CONTAINER(Victim.HOST, "it would stop the container %s, which may not start again by itself"),
-        /** An engine can't end a frozen container, and would lose track of it. */
-        FROZEN(Victim.HOST, "a task of %s is frozen"),
         CONTAINERS_UNKNOWN(Victim.HOST, "the engine does not tell what runs on it"),
         SLOW_STOP(Victim.STOPPING_TASK, "it would kill %s before the end of its stop grace period"),
         SERVICE_UNKNOWN(Victim.STOPPING_TASK, "the engine does not tell how to stop %s"),
-        ONCE(Victim.TASK, "it would stop %s: it must not run twice"),
         JOB(Victim.TASK, "it would stop %s: it is a job, which would run again"),
         NOT_REPLACED(Victim.TASK, "it would stop %s: its restart policy does not replace every task that ends"),
         LONG_DELAY(Victim.TASK, "it would stop %s: its restart delay is a minute or more"),

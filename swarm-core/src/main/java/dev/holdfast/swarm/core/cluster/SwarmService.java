@@ -90,16 +90,6 @@ public record SwarmService(
         return Optional.ofNullable(labels.get(CLAIM));
     }
 
-    /** {@return whether two tasks must never run at the same time} */
-    public boolean once() {
-        return isOn(labels.getOrDefault("holdfast.once", ""));
-    }
-
-    /** {@return whether the value of a label means yes} */
-    public static boolean isOn(String label) {
-        return List.of("true", "yes", "on", "1").contains(label.toLowerCase(Locale.ROOT));
-    }
-
     /** {@return whether it should always have running tasks} */
     public boolean wantsTasks() {
         return replicas != 0 && replicas != JOB;

@@ -11,10 +11,7 @@ import java.util.stream.Stream;
  * @param container its id
  * @param taskId the Swarm's task id
  * @param nodeId this node's id when the task was started
- * @param labelled whether the container itself has the label {@code holdfast.once}; only managers know the service's
- *     labels
  * @param paused whether somebody paused it with {@code docker pause}
- * @param frozen whether this agent has frozen it, because it must not run twice
  * @param unnamedVolume whether it has a volume that its successor will not get
  */
 public record TaskContainer(
@@ -23,26 +20,15 @@ public record TaskContainer(
         String serviceId,
         String service,
         String nodeId,
-        boolean labelled,
+
         boolean paused,
-        boolean frozen,
         boolean unnamedVolume) {
 
     /** A container without an unnamed volume. */
     public TaskContainer(
-            String container,
-            String taskId,
-            String serviceId,
-            String service,
-            String nodeId,
-            boolean labelled,
-            boolean paused,
-            boolean frozen) {
-        this(container, taskId, serviceId, service, nodeId, labelled, paused, frozen, false);
-    }
+            String container, String taskId, String serviceId, String service, String nodeId, boolean paused) {
 
-    public TaskContainer withFrozen(boolean now) {
-        return new TaskContainer(container, taskId, serviceId, service, nodeId, labelled, paused, now, unnamedVolume);
+        this(container, taskId, serviceId, service, nodeId, paused, false);
     }
 
     /** {@return the ids of the services of those that have an unnamed volume} */
@@ -50,9 +36,9 @@ public record TaskContainer(
         return services(all.stream().filter(TaskContainer::unnamedVolume));
     }
 
-    /** {@return the ids of the services of those that are not frozen} */
+    /** {@return the ids of their services} */
     public static Set<String> runningServices(List<TaskContainer> all) {
-        return services(all.stream().filter(task -> !task.frozen()));
+        return services(all.stream());
     }
 
     /** {@return the ids of their services} */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * {@code swarm}, and what healing must know of the rest of the configuration.
  *
  * @param enabled false: the agent never calls the engine
- * @param dockerHost {@code unix:///path} or {@code tcp://host:port}
+ * @param dockerHost {@code unix:///path}
  * @param advertiseAddress null: the address the Swarm knows this node by
  * @param vips the virtual addresses of all agents; a force never advertises one
  */

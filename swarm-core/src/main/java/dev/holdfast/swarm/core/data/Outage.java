@@ -57,9 +57,7 @@ public record Outage(
 
     /** {@return the outage of a Swarm whose leader was {@code lost} then} */
     public static Outage of(World world, Moment lost) {
-        int here = world.value(new Question.Containers())
-                .map(all -> (int) all.stream().filter(task -> !task.frozen()).count())
-                .orElse(NOT_KNOWN);
+        int here = world.value(new Question.Containers()).map(List::size).orElse(NOT_KNOWN);
         Survivors survivors = Survivors.of(world);
         if (survivors == null) {
             return new Outage(false, List.of(), 0, here, List.of(), List.of(), List.of());

@@ -61,12 +61,11 @@ public final class Causes {
             // One host.
             new Row(HOST, Reach.SAME_SUBJECT, Code.NODE_DOWN, Code.NETWORK_BROKEN),
             new Row(Set.of(Code.SWARM_NODE_SICK), Reach.SAME_SUBJECT, Code.DOCKER_DOWN, Code.SWARM_NO_LEADER),
-            new Row(ENGINE, Reach.SAME_HOST, Code.TASK_FROZEN, Code.TASK_NOT_GUARDED),
             new Row(ENGINE, Reach.SAME_HOST, Code.INSTANCE_FAULT, Code.REPAIR_REFUSED, Code.HEALING_BLOCKED),
             new Row(Set.of(Code.DOCKER_DOWN), Reach.ALL, Code.DOCKER_SOCKET_MISSING, Code.DOCKER_SOCKET_REFUSED),
             // The Swarm. The lost hosts come first in time, but one entry for each would hide what matters.
             new Row(SPLIT, Reach.WHOLE_SWARM, Code.HOST_SILENT, Code.DOCKER_DOWN, Code.SWARM_NO_LEADER),
-            new Row(SPLIT, Reach.WHOLE_SWARM, Code.NODE_DOWN, Code.NETWORK_BROKEN, Code.TASK_FROZEN),
+            new Row(SPLIT, Reach.WHOLE_SWARM, Code.NODE_DOWN, Code.NETWORK_BROKEN),
             new Row(
                     SPLIT,
                     Reach.WHOLE_SWARM,

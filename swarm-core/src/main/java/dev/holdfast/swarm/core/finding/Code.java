@@ -108,10 +108,6 @@ public enum Code {
     ADDRESS_NOT_SERVED(Severity.WARNING),
     /** This host can't run an instance for an allowed address. */
     ADDRESS_UNUSABLE(Severity.WARNING),
-    /** A task that must not run twice is frozen, so its clients get no answer. */
-    TASK_FROZEN(Severity.ERROR),
-    /** A task that must not run twice would not be frozen if its host is cut off. */
-    TASK_NOT_GUARDED(Severity.WARNING),
     /** The configuration file does not exist. */
     CONFIGURATION_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** The configuration holds a password, and others may read it. */

@@ -84,7 +84,7 @@ public final class ManagerFindings {
                         && one.name().matches("\\w[\\w.-]*"))
                 .forEach(one ->
                         remedy.add("docker secret create " + one.name() + " FILE   # a secret can't be read back"));
-        remedy.add("sudo holdfast dropped --put-back   # on " + keeper + ", which has kept the specs");
+        remedy.add("sudo holdfast dropped NAME   # on " + keeper + ": prints the kept spec. Then deploy it again");
         remedy.add(dismiss + ", and gives the rest up");
         int more = overruled.count() - dropped.size();
         return new Finding(

@@ -54,9 +54,6 @@ public sealed interface PeerReply {
     /** What the leader says of a node. */
     record Standing(String clusterId, NodeStatus standing) implements PeerReply {}
 
-    /** What the leader says of a node and its tasks. */
-    record Word(TaskAssignments word) implements PeerReply {}
-
     /**
      * A join token and the managers to join.
      *

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What one agent asks of another. */
@@ -40,17 +39,6 @@ public sealed interface PeerRequest {
 
     /** Asks for a node's status in the leader's list: answered with {@link PeerReply.Standing}. */
     record Standing(String nodeId) implements PeerRequest {}
-
-    /** Asks for the leader's view of a node, its once tasks and its tasks of these services: answered with {@link PeerReply.Word}. */
-    record Word(String nodeId, Set<String> serviceIds) implements PeerRequest {
-
-        public Word {
-            serviceIds = Set.copyOf(serviceIds);
-            if (!nodeId.matches("[a-z0-9]{1,40}")) {
-                throw new IllegalArgumentException("a node id has letters and digits");
-            }
-        }
-    }
 
     /**
      * Asks for a join token: answered with {@link PeerReply.Tokens}.

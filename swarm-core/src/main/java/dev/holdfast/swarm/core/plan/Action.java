@@ -80,8 +80,6 @@ public enum Action implements LabelledEnum {
     DEMOTE(Call.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
     /** Removes the old entry of a node that has joined again. */
     REMOVE(Call.Remove.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
-    /** Repeats a change that a force has dropped; only by {@code holdfast dropped --put-back}. */
-    PUT_BACK(Call.PutBack.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
 
     // Data.
     /** Ties services to the hosts with their data. */

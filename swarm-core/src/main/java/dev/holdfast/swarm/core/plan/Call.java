@@ -131,9 +131,6 @@ public sealed interface Call {
     /** Removes the entry of a node. */
     record Remove(String subject) implements Call {}
 
-    /** Repeats a change that a force has dropped. */
-    record PutBack(String subject) implements Call {}
-
     // ---- data
 
     /** A service, and the name of the host that has its data. */

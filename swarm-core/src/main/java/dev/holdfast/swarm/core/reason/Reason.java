@@ -176,17 +176,7 @@ public enum Reason implements LabelledEnum {
     OLD_TASKS_RUN("old tasks may still write on that node, and new ones would share their volumes"),
     OLD_TASKS_ENDED("the old tasks of that node have ended, so it may take new ones"),
     PIN_LEFT_OVER("these services run with their data again, and still have the pins of another host"),
-    BACK_AT_HOME("these services run with their data again, and need their pins no more"),
-
-    // Tasks that must not run twice.
-
-    ONCE_CUT_OFF("it is frozen: this host has lost contact with the leader, which may start it elsewhere"),
-    ONCE_WITNESS_LOST(
-            "it is frozen: a manager was out of reach together with the witness, so it may have forced and started the task too."
-                    + " `docker node ls` lists it as unreachable. If you are sure that its Docker is off, demote it"),
-    ONCE_NOBODY_TO_ASK("no agent on a manager answers, so this worker cannot ask the leader"),
-    /** The agent cannot access the task's cgroup, as is usual inside a container. */
-    ONCE_NOT_PERMITTED("this process may not freeze it, or can't run bash and setsid");
+    BACK_AT_HOME("these services run with their data again, and need their pins no more");
 
     private final String text;
 

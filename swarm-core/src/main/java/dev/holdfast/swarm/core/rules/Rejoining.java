@@ -117,10 +117,8 @@ record Rejoining(World world, History.Entry left, Call.Leave leave, History step
 
     /** It may be left from an even earlier node on this host. */
     private boolean writes(TaskContainer task) {
-        return !task.frozen()
-                && world.memory().tasks().services().stream()
-                        .anyMatch(
-                                one -> one.spec().localData() && one.spec().id().equals(task.serviceId()));
+        return world.memory().tasks().services().stream()
+                .anyMatch(one -> one.spec().localData() && one.spec().id().equals(task.serviceId()));
     }
 
     private List<String> agents() {

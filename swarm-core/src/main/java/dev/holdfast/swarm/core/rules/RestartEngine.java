@@ -234,9 +234,6 @@ final class RestartEngine implements Rule {
             return List.of(RestartHarm.Kind.CONTAINERS_UNKNOWN.of(""));
         }
         List<RestartHarm> harms = new ArrayList<>(told);
-        tasks.stream()
-                .filter(TaskContainer::frozen)
-                .forEach(task -> harms.add(RestartHarm.Kind.FROZEN.of(task.service())));
         ClusterFacts cluster = world.cluster();
         if (cluster != null && cluster.autolock()) {
             harms.add(RestartHarm.Kind.AUTOLOCK.of(""));

@@ -33,7 +33,6 @@ public enum Rules implements LabelledEnum, Rule {
     REJOIN(new Rejoin()),
     MANAGERS(new ManagerCount()),
     OLD_ENTRIES(new OldEntries()),
-    PUT_BACK(new PutBack()),
 
     // Last, because any other action may need the pins.
     UNPIN(new Unpin());

@@ -118,7 +118,7 @@ public record ServiceHealth(
         }
         // The kernel still accepts connections and answers pings for a paused container.
         for (TaskContainer task : world.containers()) {
-            if (task.paused() && !task.frozen()) {
+            if (task.paused()) {
                 String text = "a task of %s is paused; docker unpause %.12s resumes it"
                         .formatted(task.service(), task.container());
                 checks.add(CheckResult.ofService(Kind.CONTAINER, task.service(), false, text));

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param ledUntil this quorum had a leader until about then, and no longer
  * @param thrownOut whether this node has turned into a worker right after it had a leader
  * @param noticed when the last force was noticed; it names the changes that were kept until then
- * @param overruled null once all is put back or dismissed
+ * @param overruled null once all is deployed again or dismissed
  */
 public record Absence(
         String clusterId,

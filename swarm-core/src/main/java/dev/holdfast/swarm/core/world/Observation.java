@@ -5,7 +5,6 @@ import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
-import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
@@ -53,9 +52,6 @@ public sealed interface Observation {
 
     /** Another agent wants something that takes a rule to decide. */
     record Requested(String agent, PeerRequest request) implements Observation {}
-
-    /** An operator wants a dropped change back. Null ends the order, and so does one try. */
-    record PutBackOrdered(Call.@Nullable PutBack call) implements Observation {}
 
     /** The journal has a new line, or an old one was read. */
     record Recorded(History.Entry entry) implements Observation {}

@@ -90,7 +90,7 @@ public sealed interface Question<T> {
     /** The addresses on this host's interfaces. */
     record Addresses() implements Question<Set<InetAddress>> {}
 
-    /** The running containers of services on this host, frozen ones too. Needs no leader. */
+    /** The running containers of services on this host. Needs no leader. */
     record Containers() implements Question<ApiReply<List<TaskContainer>>> {}
 
     /** The services and their tasks. Needs a leader. */

@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Reach;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
@@ -11,7 +10,6 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.Loss;
 import dev.holdfast.swarm.core.time.Moment;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -72,13 +70,6 @@ public record Rehearsal(World real, Loss loss, World world) {
                         .map(seen -> seen.readyNodes().stream()
                                 .filter(id -> !id.equals(seen.nodeId()) && reaches(id))
                                 .collect(Collectors.toSet()));
-            case Question.Containers containers -> {
-                Set<String> frozen = frozen();
-                yield real.answer(containers)
-                        .map(reply -> reply.map(all -> all.stream()
-                                .map(task -> task.withFrozen(frozen.contains(task.serviceId())))
-                                .toList()));
-            }
             default -> real.answer(question);
         };
     }
@@ -95,15 +86,6 @@ public record Rehearsal(World real, Loss loss, World world) {
         boolean lost = loss.witnesses().contains(name)
                 || (now.outcome() == Witness.Outcome.ANSWERED && loss.cutOff().contains(real.nodeId()));
         return lost ? new Witness.Answer(now.witness(), Witness.Outcome.SILENT, name) : now;
-    }
-
-    /** Without a leader, a task that must not run twice is frozen on every host. */
-    private Set<String> frozen() {
-        return real.value(new Question.Services()).stream()
-                .flatMap(workload -> workload.services().stream())
-                .filter(SwarmService::once)
-                .map(SwarmService::id)
-                .collect(Collectors.toSet());
     }
 
     private static Engine.Reading leaderless(Engine.Reading now) {
@@ -133,8 +115,7 @@ public record Rehearsal(World real, Loss loss, World world) {
         Set<String> running = real.memory().tasks().services().stream()
                 .filter(service -> service.nodes().contains(now.nodeId()))
                 .map(service -> service.spec().id())
-                .collect(Collectors.toCollection(HashSet::new));
-        running.removeAll(frozen());
+                .collect(Collectors.toSet());
         return new AgentReport(
                 now.agent(),
                 loss.masters().contains(now.agent()),

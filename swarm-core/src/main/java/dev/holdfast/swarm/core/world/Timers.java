@@ -1,15 +1,12 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * For how long things have been as they are. All of it starts anew with the agent.
@@ -28,8 +25,7 @@ public record Timers(
         SignsOfLife signs,
         NodeTimers nodes,
         Calm calm,
-        Partition partition,
-        Call.@Nullable PutBack putBack) {
+        Partition partition) {
 
     static Timers start(Moment now, Memory memory) {
         return new Timers(
@@ -43,8 +39,7 @@ public record Timers(
                 SignsOfLife.NONE,
                 NodeTimers.start(now),
                 Calm.start(now),
-                Partition.start(memory.partition(), now),
-                null);
+                Partition.start(memory.partition(), now));
     }
 
     /** {@return since when a rule has wanted this; {@code now} if it is new} */
@@ -69,8 +64,7 @@ public record Timers(
                 signs.after(seen, world),
                 nodes.after(seen),
                 calm.after(seen, world),
-                partition.after(seen, world),
-                putBackAfter(seen));
+                partition.after(seen, world));
     }
 
     private List<Timed<Plan.Act>> wished(Observation.Planned planned, Moment now) {
@@ -79,15 +73,6 @@ public record Timers(
                 : planned.wishes().stream()
                         .map(act -> new Timed<>(act, now, now, wantedSince(act, now)))
                         .toList();
-    }
-
-    private Call.@Nullable PutBack putBackAfter(Observation seen) {
-        return switch (seen) {
-            case Observation.PutBackOrdered order -> order.call();
-            case Observation.Recorded(History.Entry entry)
-            when entry.result() != Result.RUNNING && entry.call().equals(putBack) -> null;
-            default -> putBack;
-        };
     }
 
     private Map<Reason, Moment> refused(Observation.Planned planned, Moment now) {

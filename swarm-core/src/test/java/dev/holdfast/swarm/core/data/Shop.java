@@ -136,8 +136,6 @@ final class Shop {
                                         task.serviceId(),
                                         "m1",
                                         false,
-                                        false,
-                                        false,
                                         unnamedVolume && task.serviceId().equals(id)))
                                 .toList()));
         return this;

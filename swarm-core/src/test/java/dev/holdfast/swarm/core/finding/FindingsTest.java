@@ -29,12 +29,12 @@ class FindingsTest {
     @CsvSource(delimiter = '|', textBlock = """
             a lost host        | host-silent/c/ nobody-takes-over/vip/ node-down/c/a node-down/c/b services-not-whole/db/a waits-for-host/db/a no-manager-may-fail/swarm/a | host-silent/c+5
             Docker is down     | node-down/c/a service-unreached/web/a no-manager-may-fail/swarm/b instance-fault/VI/c docker-down/c/c nobody-takes-over/vip/ | docker-down/c+5
-            no leader          | host-silent/b/ host-silent/c/ nobody-takes-over/vip/ swarm-no-leader/swarm/a task-frozen/a/a healing-blocked/x/a | swarm-no-leader/swarm+5
+            no leader          | host-silent/b/ host-silent/c/ nobody-takes-over/vip/ swarm-no-leader/swarm/a healing-blocked/x/a | swarm-no-leader/swarm+4
             a split            | two-leaders/swarm/ node-down/b/a node-down/c/a node-down/a/b services-not-whole/web/a repair-refused/rejoin/b forced-by-others/a/a | two-leaders/swarm+6
             a force by hand    | forced-by-others/b/a forced-by-others/b/b quorum-overruled/swarm/a no-manager-may-fail/swarm/a | quorum-overruled/swarm+2
             it dropped changes | forced-by-others/b/a changes-dropped/swarm/a | changes-dropped/swarm+1
             a loss after it    | forced-by-others/b/a node-down/c/a no-manager-may-fail/swarm/a | node-down/c+1 forced-by-others/b+0
-            one host is cut off | node-down/c/a swarm-no-leader/c/c task-frozen/c/c no-manager-may-fail/swarm/a | swarm-no-leader/c+3
+            one host is cut off | node-down/c/a swarm-no-leader/c/c no-manager-may-fail/swarm/a | swarm-no-leader/c+2
             three tell the same | services-not-whole/web/a services-not-whole/web/b services-not-whole/web/c | services-not-whole/web+0
             each has that hook | hook-failed/VI/a hook-failed/VI/b | hook-failed/VI@a+1
             two faults         | host-silent/b/ docker-down/c/c node-down/c/a | docker-down/c+1 host-silent/b+0

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -20,7 +19,6 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.whatif.Forecasts;
 import dev.holdfast.swarm.core.world.Question;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -68,31 +66,14 @@ class ForecastsTest {
                         "data at risk",
                         2,
                         s -> assertThat(ofA(s.runs("db", true, 1, 2)).reason()).isEqualTo(Reason.DATA_AT_RISK)),
-                new Story("a frozen task has stopped", 2, s -> {
-                    s.runs("web", false, 1)
-                            .runs(
-                                    new SwarmService(
-                                            "one",
-                                            "one",
-                                            1,
-                                            Map.of("holdfast.once", "true"),
-                                            List.of(),
-                                            1,
-                                            false,
-                                            false,
-                                            false,
-                                            SwarmService.Template.of(List.of())),
-                                    1);
-                    assertThat(ofA(s).afterSeconds()).isEqualTo(30);
-                }),
                 new Story("an unnamed volume on the survivor", 2, s -> {
                     s.runs("db", false, 1)
                             .a
                             .scene
                             .fact(
                                     new Question.Containers(),
-                                    new ApiReply.Ok<>(List.of(new TaskContainer(
-                                            "db1", "db1", "db", "db", "m1", false, false, false, true))));
+                                    new ApiReply.Ok<>(
+                                            List.of(new TaskContainer("db1", "db1", "db", "db", "m1", false, true))));
                     assertThat(ofA(s))
                             .returns(Reason.DATA_AT_RISK, PeerReply.Forecast::reason)
                             .asString()

@@ -380,8 +380,6 @@ final class Site {
                                             task.serviceId(),
                                             task.serviceId(),
                                             task.nodeId(),
-                                            false,
-                                            false,
                                             false))
                                     .toList()));
         }

@@ -85,7 +85,7 @@ class OverruledTest {
     }
 
     @Test
-    void itEndsWhenAllIsPutBack() {
+    void itEndsWhenAllIsDeployedAgain() {
         dropped = KEY;
         scene.pass(100).leader(Nodes.of("M1 M2 L3")).pass(20).hears(forced(3, 60, 1));
         assertThat(told(scene)).contains("secret key");

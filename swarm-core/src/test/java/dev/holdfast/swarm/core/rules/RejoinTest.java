@@ -432,7 +432,7 @@ class RejoinTest {
         leaves(Result.SUCCESS);
         scene.fact(
                 new Question.Containers(),
-                new ApiReply.Ok<>(List.of(new TaskContainer("c", "t", "s", "db", "m1", false, false, false))));
+                new ApiReply.Ok<>(List.of(new TaskContainer("c", "t", "s", "db", "m1", false))));
         assertThat(after(1)).isEqualTo("refuse old-task-runs");
     }
 

@@ -14,7 +14,6 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -82,10 +81,6 @@ class RestartEngineTest {
                                 .toList()));
             case "joined" -> host.managers(2, 2);
             case "observe" -> host.observe();
-            case "frozen" ->
-                scene.fact(
-                        new Question.Containers(),
-                        new ApiReply.Ok<>(List.of(new TaskContainer("c", "t", "db", "db", "m1", true, false, true))));
             case "unlisted" -> scene.fact(new Question.RestartHarms(), new ApiReply.Refused<>(500, ""));
             case "stuck" ->
                 scene.engine(new SwarmSnapshot(
@@ -150,13 +145,12 @@ class RestartEngineTest {
             no gossip,             4, wait settling
             no gossip,             5, restart-engine gossip-dead
             observe,               0, would-restart-engine stale-load-balancer
-            frozen,                0, refuse restart-unsafe
             unlisted,              0, refuse restart-unsafe
             LIVE_RESTORE,          0, refuse restart-unsafe
             STOPS_CONTAINER,       0, refuse restart-unsafe
             SLOW_STOP,             0, refuse restart-unsafe
-            ONCE,                  0, restart-engine stale-load-balancer
-            ONCE,                 20, refuse restart-unsafe
+            JOB,                   0, restart-engine stale-load-balancer
+            JOB,                  20, refuse restart-unsafe
             lacks tasks,          20, restart-engine stale-load-balancer
             none,                100, nothing-to-do as-it-should-be
             stuck+SERVICE_UNKNOWN, 0, restart-engine engine-stuck
@@ -215,7 +209,7 @@ class RestartEngineTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"none, restart-engine", "observe, would-restart-engine", "joined, nothing-to-do", "frozen, refuse"})
+    @CsvSource({"none, restart-engine", "observe, would-restart-engine", "joined, nothing-to-do"})
     void theLastLookDecidesAgain(String circumstance, String kind) {
         Scene scene = host.force().scene;
         Plan.Act wish = (Plan.Act) scene.plan(Rules.RESTART_ENGINE);

@@ -58,8 +58,7 @@ class ServiceFindingsTest {
                 case "paused" ->
                     host.scene.fact(
                             new Question.Containers(),
-                            new ApiReply.Ok<>(
-                                    List.of(new TaskContainer("c1", "t1", "web", "web", "m1", false, true, false))));
+                            new ApiReply.Ok<>(List.of(new TaskContainer("c1", "t1", "web", "web", "m1", true))));
                 default -> {}
             }
         }
