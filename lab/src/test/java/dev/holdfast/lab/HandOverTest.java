@@ -60,7 +60,9 @@ class HandOverTest {
         Host client = lab.host("client");
         AgentProcess master = AgentProcess.start(a, Router.tolerant(mode, HIGH).holdfast(a));
         switch (successor) {
-            case HOLDFAST -> AgentProcess.start(b, Router.tolerant(mode, LOW).holdfast(b));
+            case HOLDFAST ->
+                AgentProcess.start(b, Router.tolerant(mode, LOW).holdfast(b))
+                        .awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
             case KEEPALIVED -> Keepalived.start(b, Router.tolerant(mode, LOW).keepalived(b));
         }
         lab.awaitSoleHolder(a, Router.VIP, SOON);
@@ -68,6 +70,7 @@ class HandOverTest {
         lab.closeWithLab(probe);
         awaitAnswersOf(a, probe);
 
+        master.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
         Instant asked = Instant.now();
         String said = "";
         switch (order) {
@@ -83,6 +86,8 @@ class HandOverTest {
             case TERM -> assertThat(master.process().awaitExit(SOON)).isZero();
             case COMMAND -> {
                 assertThat(said).startsWith("VI_1: " + b.address() + " took over after ");
+                master.process().awaitLine("Entering BACKUP STATE: handed over on request", SOON);
+                master.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
                 // Longer than a preemption takes.
                 Await.holdsFor(
                         "a obeys a lower priority",
@@ -112,7 +117,7 @@ class HandOverTest {
             assertThat(result.err()).contains("nobody took over").contains("MASTER as before");
         });
 
-        assertThat(master.vrrpState(Router.INSTANCE)).isEqualTo("MASTER");
+        master.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
         assertThat(probe.lostSince(asked)).isLessThanOrEqualTo(LOST);
     }
 
@@ -122,6 +127,7 @@ class HandOverTest {
         AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
         lab.awaitSoleHolder(a, Router.VIP, SOON);
 
+        master.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
         master.process().signal("TERM");
         master.process().awaitLine("Leaving", SOON);
         assertThat(a.holds(Router.VIP)).isTrue();
@@ -136,6 +142,7 @@ class HandOverTest {
         AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
         lab.awaitSoleHolder(a, Router.VIP, SOON);
 
+        master.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
         master.process().signal("TERM");
         master.process().awaitLine("Leaving", SOON);
         master.process().signal("TERM");

@@ -117,7 +117,7 @@ final class Delivery {
         http.setDoOutput(true);
         http.setInstanceFollowRedirects(false);
         http.setRequestProperty("User-Agent", "holdfast");
-        http.setRequestProperty("Connection", "close");
+        // Do not send "Connection: close": the JDK may pool the socket anyway, and the next message would fail on it.
         if (url.getUserInfo() != null) {
             http.setRequestProperty(
                     "Authorization",

@@ -138,6 +138,14 @@ class AlertsTest {
     }
 
     @Test
+    void backToBackMessagesNeverUseAClosedConnection() throws InterruptedException {
+        for (int i = 0; i < 300; i++) {
+            assertThat(Delivery.attempt(webhook(Format.NTFY), message("x"), LONG))
+                    .isEmpty();
+        }
+    }
+
+    @Test
     void retriesEnd() throws InterruptedException {
         Outbox outbox = outbox(10, SHORT, Duration.ofMillis(100));
         outbox.apply(Optional.of(shell("exit 1")));
