@@ -187,7 +187,7 @@ class AttackTest {
                 holdfast {
                   node = %s
                   %s
-                  peers { agents = [%s], secret { file = "%s" } }
+                  peers { seeds = [%s], secret { file = "%s" } }
                   swarm.enabled = false
                 }
                 """.formatted(

@@ -5,7 +5,6 @@ import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerLimits;
-import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.peer.RefusalLog.PeerCounters;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -27,7 +26,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * An agent that has the secret, a key of its own and a place in the configuration of the others, and lies in every way that the channel knows:
+ * An agent that has the secret and a place in the configuration of the others, and lies in every way that the channel knows:
  * that it is beside the leader, with the newest copy and all MASTER's rights; that nobody else belongs to the Swarm.
  */
 final class LyingAgent {
@@ -80,7 +79,6 @@ final class LyingAgent {
                 "liar",
                 new InetSocketAddress(PORT),
                 List.of(ClusterSecret.parse(arguments[0])),
-                new PinnedAgentKeys(Path.of("keys")),
                 (_, request) -> liar.answer(request),
                 new PeerCounters(),
                 PeerLimits.DEFAULT);
@@ -124,7 +122,7 @@ final class LyingAgent {
 
     private List<PeerRequest> requests() {
         List<PeerRequest> lies = new ArrayList<>(List.of(new PeerRequest.Report(report()), new PeerRequest.Heal()));
-        managers.forEach(node -> lies.add(new PeerRequest.Tokens(cluster, node)));
+        managers.forEach(node -> lies.add(new PeerRequest.Readmit(node, "a guess")));
         lies.add(new PeerRequest.Leaving());
         return lies;
     }

@@ -27,7 +27,7 @@ class LyingAgentTest {
     private static String config(Dockerd engine, int priority, String secret, List<Host> agents) {
         Host host = engine.host();
         return SwarmStatesTest.config(host, priority, engine.url(), "")
-                + "holdfast.peers { agents = [%s], secret { file = \"%s\" } }\n"
+                + "holdfast.peers { seeds = [%s], secret { file = \"%s\" } }\n"
                         .formatted(
                                 agents.stream()
                                         .map(each -> '"' + each.address() + '"')

@@ -29,7 +29,7 @@ class PeersTest {
                 holdfast {
                   node = %s
                   %s
-                  peers { agents = [%s], %s }
+                  peers { seeds = [%s], %s }
                   swarm.enabled = false
                 }
                 """.formatted(
@@ -72,16 +72,16 @@ class PeersTest {
         awaitConnected(agentA, 1);
         awaitConnected(agentB, 1);
         Await.until("a to hear b", SOON, () -> heardWithin(agentA, "b", 3));
-        assertThat(agentA.metric("holdfast_peers_configured")).isEqualTo(3);
+        Await.until("two members", SOON, () -> agentA.metric("holdfast_peers_configured") == 2);
         Await.until(
                 "c to be refused",
                 SOON,
                 () -> agentA.metric("holdfast_peers_refused_total", "reason", "wrong-secret") > 0);
         assertThat(agentC.metric("holdfast_peers_connected")).isZero();
         Await.until(
-                "a to say why",
+                "c to say why",
                 SOON,
-                () -> agentA.command("status", "localhost").matches("(?s)(?=.*agents named: 3).*wrong-secret.*"));
+                () -> agentC.command("status", "localhost").contains("wrong-secret"));
 
         // An agent that is cut off is no longer heard, and heard again by itself.
         b.link().cut();
@@ -99,33 +99,6 @@ class PeersTest {
                     .doesNotContain(ONE.substring(4), TWO);
         }
         agentA.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
-    }
-
-    @Test
-    void aThirdHostDoesNotSpeakForAnAgentThatIsKnown(Lab lab) {
-        Host a = lab.host("a");
-        Host b = lab.host("b");
-        Host c = lab.host("c");
-        List<Host> both = List.of(a, b);
-        AgentProcess agentA = AgentProcess.start(a, config(both, a, 200, secretIs(secret(a, "peers", ONE))));
-        AgentProcess agentB = AgentProcess.start(b, config(both, b, 150, secretIs(secret(b, "peers", ONE))));
-        awaitConnected(agentA, 1);
-        agentB.terminate();
-        String impostor = config(List.of(a, c), c, 100, secretIs(secret(c, "peers", ONE)));
-        AgentProcess agentC = AgentProcess.start(c, impostor.replace("node = c", "node = b"));
-        Await.until(
-                "c to be refused",
-                SOON,
-                () -> agentA.metric("holdfast_peers_refused_total", "reason", "key-changed") > 0);
-        assertThat(agentC.metric("holdfast_peers_connected")).isZero();
-        Await.until(
-                "c to say why",
-                SOON,
-                () -> agentC.command("status", "localhost").contains("key-changed"));
-        agentA.process().awaitLine("if b was reinstalled, run holdfast join there", SOON);
-        agentB.restart();
-        awaitConnected(agentA, 1);
-        awaitConnected(agentB, 1);
     }
 
     @Test

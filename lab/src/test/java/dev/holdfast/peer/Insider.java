@@ -19,7 +19,7 @@ public final class Insider {
     /** One that has this secret, as a file would hold it. */
     public Insider(String name, String secret) {
         try {
-            identity = new TlsIdentity(name, List.of(ClusterSecret.parse(secret)), new PinnedAgentKeys(null));
+            identity = new TlsIdentity(name, List.of(ClusterSecret.parse(secret)));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(e);
         }

@@ -24,7 +24,6 @@ public final class PeerChannel implements AutoCloseable {
     private final Map<InetSocketAddress, PeerClient> clients = new HashMap<>();
     private final RefusalLog log;
     private final TlsIdentity identity;
-    private final PinnedAgentKeys keys;
     private final PeerLimits limits;
     private final PeerServer server;
     private volatile Set<InetAddress> expected = Set.of();
@@ -36,7 +35,6 @@ public final class PeerChannel implements AutoCloseable {
      * @param name what the others call this agent: 1..253 letters, digits, dots, - and _
      * @param listen a literal address and a port; 0 takes any
      * @param secrets at least one: the first signs this agent's certificate; peers may use any of them
-     * @param keys identify the agents
      * @param handler answers requests
      * @param counters counts refusals
      * @throws GeneralSecurityException if the JDK lacks an algorithm
@@ -45,17 +43,14 @@ public final class PeerChannel implements AutoCloseable {
             String name,
             InetSocketAddress listen,
             List<ClusterSecret> secrets,
-            PinnedAgentKeys keys,
             PeerHandler handler,
             RefusalLog.PeerCounters counters,
             PeerLimits limits)
             throws GeneralSecurityException {
         this.log = new RefusalLog(counters);
-        this.identity = new TlsIdentity(name, secrets, keys);
-        this.keys = keys;
+        this.identity = new TlsIdentity(name, secrets);
         this.limits = limits;
-        this.server =
-                new PeerServer(listen, identity, keys, limits, handler, log, this::isExpected, this::onPeerConnected);
+        this.server = new PeerServer(listen, identity, limits, handler, log, this::isExpected, this::onPeerConnected);
     }
 
     /** Starts listening, and retries on failure; see {@link #fault()}. */
@@ -102,7 +97,7 @@ public final class PeerChannel implements AutoCloseable {
     }
 
     private PeerClient client(InetSocketAddress address) {
-        PeerClient client = new PeerClient(address, identity, keys, limits, names, log, this::onReleased);
+        PeerClient client = new PeerClient(address, identity, limits, names, log, this::onReleased);
         client.start();
         return client;
     }

@@ -38,7 +38,6 @@ final class PeerClient implements AutoCloseable {
 
     private final InetSocketAddress address;
     private final TlsIdentity identity;
-    private final PinnedAgentKeys keys;
     private final PeerLimits limits;
     private final ConnectionsByName names;
     private final RefusalLog log;
@@ -78,11 +77,6 @@ final class PeerClient implements AutoCloseable {
                 }
             } else if (server == null || frame.number() != GREETING) {
                 end(PeerRefusal.MALFORMED, "no greeting");
-            } else if (frame.body().equals(PeerRefusal.KEY_CHANGED.label())) {
-                end(
-                        PeerRefusal.KEY_CHANGED,
-                        server.name()
-                                + " knows another key of this agent; if this host lost its state, run holdfast join here");
             } else {
                 greeted.complete(Optional.of(server));
             }
@@ -104,14 +98,12 @@ final class PeerClient implements AutoCloseable {
     PeerClient(
             InetSocketAddress address,
             TlsIdentity identity,
-            PinnedAgentKeys keys,
             PeerLimits limits,
             ConnectionsByName names,
             RefusalLog log,
             Consumer<PeerClient> onRelease) {
         this.address = address;
         this.identity = identity;
-        this.keys = keys;
         this.limits = limits;
         this.names = names;
         this.log = log;
@@ -202,14 +194,7 @@ final class PeerClient implements AutoCloseable {
                     failure = null;
                     pauseNanos = limits.idle().toNanos();
                 }
-                case FIRST -> {
-                    if (keys.isPinnedToOtherKey(peer)) {
-                        names.release(this);
-                        throw RefusedException.keyChanged(peer.name(), keys);
-                    }
-                    keys.pin(peer);
-                    runSession(link, peer);
-                }
+                case FIRST -> runSession(link, peer);
             }
         } finally {
             link.close();

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /**
-     * The number of the server's first frame, which is empty or names a refusal. In TLS 1.3 the client finishes before
+     * The number of the server's first frame, which is empty. In TLS 1.3 the client finishes before
      * the server has checked its certificate, so it needs this confirmation.
      */
     static final int GREETING = 0;
@@ -192,7 +192,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     }
 
     /** Settles why the connection ends, before it is closed. */
-    final void report(RefusedException reason) {
+    private void report(RefusedException reason) {
         if (!ended) {
             ended = true;
             onEnd(reason);

@@ -16,8 +16,6 @@ public enum PeerRefusal {
     SELF("it is this agent itself"),
     /** Two different agents use the same name. */
     NAME_TAKEN("another agent uses the same name"),
-    /** The right secret, but not the key that this name belongs to. */
-    KEY_CHANGED("the agent of that name had another key before"),
     /** Handshake, request or answer did not come in time. */
     TOO_SLOW("it was too slow"),
     /** Too many connections, in total or from one address, or too many open requests. */

@@ -29,7 +29,6 @@ final class PeerServer implements AutoCloseable {
 
     private final InetSocketAddress listen;
     private final TlsIdentity identity;
-    private final PinnedAgentKeys keys;
     private final PeerLimits limits;
     private final PeerChannel.PeerHandler handler;
     private final RefusalLog log;
@@ -47,7 +46,6 @@ final class PeerServer implements AutoCloseable {
     PeerServer(
             InetSocketAddress listen,
             TlsIdentity identity,
-            PinnedAgentKeys keys,
             PeerLimits limits,
             PeerChannel.PeerHandler handler,
             RefusalLog log,
@@ -55,7 +53,6 @@ final class PeerServer implements AutoCloseable {
             Consumer<InetSocketAddress> onPeerConnected) {
         this.listen = listen;
         this.identity = identity;
-        this.keys = keys;
         this.limits = limits;
         this.handler = handler;
         this.log = log;
@@ -107,7 +104,7 @@ final class PeerServer implements AutoCloseable {
         }
     }
 
-    /** One client. The pinned keys are on disk and the handler may block, so both are asked on virtual threads. */
+    /** One client. The handler may block, so it is called on virtual threads. */
     private final class Session extends PeerConnection {
         private final InetSocketAddress from;
         private final PeerConnectionLimiter.Slot slot;
@@ -186,13 +183,6 @@ final class PeerServer implements AutoCloseable {
 
         private void greet(AuthenticatedPeer peer) {
             try {
-                if (keys.isPinnedToOtherKey(peer)) {
-                    RefusedException reason = RefusedException.keyChanged(peer.name(), keys);
-                    // Count it first: the client leaves as soon as it is told.
-                    channel.eventLoop().execute(() -> report(reason));
-                    var _ = send(GREETING, reason.refusal().label()).addListener(_ -> end(reason));
-                    return;
-                }
                 var _ = send(GREETING, "").addListener(_ -> {
                     greeted = peer;
                     dispatch();
@@ -226,10 +216,6 @@ final class PeerServer implements AutoCloseable {
         private void answer(AuthenticatedPeer peer, Frame request) {
             Future<?> timer = startRequestTimer();
             try {
-                // Another key may have been pinned for this name since the handshake.
-                if (keys.isPinnedToOtherKey(peer)) {
-                    throw RefusedException.keyChanged(peer.name(), keys);
-                }
                 String answer = handler.answer(peer.name(), request.body());
                 var _ = send(request.number(), answer).addListener(_ -> {
                     running--;

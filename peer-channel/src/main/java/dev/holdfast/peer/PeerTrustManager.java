@@ -29,11 +29,9 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
     /**
      * An authenticated peer.
      *
-     * @param key of its host
      * @param serial of its certificate, new at each start
-     * @param keepsKey whether its key survives a restart
      */
-    record AuthenticatedPeer(String name, PublicKey key, BigInteger serial, boolean keepsKey) {}
+    record AuthenticatedPeer(String name, BigInteger serial) {}
 
     /** Distinguishes our refusals from other TLS errors. */
     static final class DistrustException extends CertificateException {
@@ -67,11 +65,7 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
         if (!subject.matches()) {
             throw new DistrustException(PeerRefusal.BAD_NAME);
         }
-        return new AuthenticatedPeer(
-                subject.group(1),
-                certificate.getPublicKey(),
-                certificate.getSerialNumber(),
-                certificate.getIssuerX500Principal().getName().equals(TlsIdentity.PERSISTENT_KEY_ISSUER));
+        return new AuthenticatedPeer(subject.group(1), certificate.getSerialNumber());
     }
 
     private static boolean isSignedBy(X509Certificate certificate, PublicKey authority) {

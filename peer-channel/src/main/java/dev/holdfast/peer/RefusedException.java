@@ -39,10 +39,6 @@ final class RefusedException extends Exception {
         };
     }
 
-    static RefusedException keyChanged(String name, PinnedAgentKeys keys) {
-        return new RefusedException(PeerRefusal.KEY_CHANGED, "it claims to be " + name + "; " + keys.remedy(name));
-    }
-
     PeerRefusal refusal() {
         return refusal;
     }

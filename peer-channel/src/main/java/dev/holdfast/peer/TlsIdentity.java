@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
@@ -26,10 +27,8 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** This agent's TLS setup: its key, a certificate created at start, and the trusted authorities. */
+/** This agent's TLS setup: a key and a certificate created at start, and the trusted authorities. */
 final class TlsIdentity {
-    /** This issuer name means that the agent's key survives a restart. The signature identifies the real issuer. */
-    static final String PERSISTENT_KEY_ISSUER = "CN=holdfast kept key";
 
     private static final String ISSUER = "CN=holdfast";
     private static final String ALIAS = "agent";
@@ -44,34 +43,34 @@ final class TlsIdentity {
     private final SSLContext context;
 
     /** @param secrets the first signs; all are accepted */
-    TlsIdentity(String name, List<ClusterSecret> secrets, PinnedAgentKeys keys) throws GeneralSecurityException {
+    TlsIdentity(String name, List<ClusterSecret> secrets) throws GeneralSecurityException {
         this.name = name;
         this.secrets = List.copyOf(secrets);
         List<KeyPair> authorities = new ArrayList<>();
         for (ClusterSecret secret : secrets) {
             authorities.add(CertificateAuthority.of(secret));
         }
-        PinnedAgentKeys.OwnKey own = keys.own();
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(CertificateAuthority.parameters());
+        KeyPair own = generator.generateKeyPair();
         PeerTrustManager trust = new PeerTrustManager(
                 authorities.stream().map(KeyPair::getPublic).toList());
         X509Certificate certificate = certificate(own, authorities.getFirst().getPrivate());
         this.context = SSLContext.getInstance("TLSv1.3");
-        context.init(
-                new KeyManager[] {new OneKey(own.pair().getPrivate(), certificate)}, new TrustManager[] {trust}, null);
+        context.init(new KeyManager[] {new OneKey(own.getPrivate(), certificate)}, new TrustManager[] {trust}, null);
         context.getServerSessionContext().setSessionTimeout(NO_TICKETS_SECONDS);
     }
 
     /** Never expires, because clocks may be wrong. Each process creates a new one. */
-    private X509Certificate certificate(PinnedAgentKeys.OwnKey own, PrivateKey authority)
-            throws GeneralSecurityException {
+    private X509Certificate certificate(KeyPair own, PrivateKey authority) throws GeneralSecurityException {
         try {
             var holder = new JcaX509v3CertificateBuilder(
-                            new X500Name(own.kept() ? PERSISTENT_KEY_ISSUER : ISSUER),
+                            new X500Name(ISSUER),
                             serial,
                             Date.from(Instant.EPOCH),
                             Date.from(Instant.parse("9999-12-31T23:59:59Z")),
                             new X500Name("CN=" + name),
-                            own.pair().getPublic())
+                            own.getPublic())
                     .build(new JcaContentSignerBuilder("SHA256withECDSA").build(authority));
             return (X509Certificate) CertificateFactory.getInstance("X.509")
                     .generateCertificate(new java.io.ByteArrayInputStream(holder.getEncoded()));
@@ -108,7 +107,7 @@ final class TlsIdentity {
         return context;
     }
 
-    /** {@return whether the certificate belongs to this process} A cloned host has the same key. */
+    /** {@return whether the certificate belongs to this process} */
     boolean isSelf(PeerTrustManager.AuthenticatedPeer peer) {
         return peer.serial().equals(serial);
     }

@@ -13,7 +13,7 @@ final class Raw {
 
     Raw(ClusterSecret secret) {
         try {
-            identity = new TlsIdentity("raw", List.of(secret), new PinnedAgentKeys(null));
+            identity = new TlsIdentity("raw", List.of(secret));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(e);
         }

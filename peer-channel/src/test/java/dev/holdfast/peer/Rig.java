@@ -63,23 +63,12 @@ final class Rig implements AutoCloseable {
     }
 
     Agent agent(String name, int port, PeerLimits limits, PeerHandler handler, ClusterSecret... secrets) {
-        return agent(name, port, new PinnedAgentKeys(null), limits, handler, secrets);
-    }
-
-    Agent agent(
-            String name,
-            int port,
-            PinnedAgentKeys keys,
-            PeerLimits limits,
-            PeerHandler handler,
-            ClusterSecret... secrets) {
         PeerCounters counters = new PeerCounters();
         try {
             PeerChannel channel = new PeerChannel(
                     name,
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
                     List.of(secrets),
-                    keys,
                     handler,
                     counters,
                     limits);

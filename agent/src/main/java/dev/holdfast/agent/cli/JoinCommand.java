@@ -167,9 +167,6 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .println("warning: a host at another address is called " + wanted
                             + " too. If this one replaces it, join again with --node " + wanted);
         }
-        if (!before.peers().agents().isEmpty()) {
-            output.err().println("warning: peers.agents says who counts; it must list this host, on every host");
-        }
         if (!before.alerts().isOn() && shared.load().alerts().isOn()) {
             output.err()
                     .println("warning: this host sends no messages; copy holdfast.alerts from " + client.member()

@@ -9,7 +9,6 @@ import dev.holdfast.agent.peers.Membership;
 import dev.holdfast.agent.peers.PeerMessenger;
 import dev.holdfast.agent.vrrp.VrrpEngineApi;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
@@ -49,7 +48,6 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
     private final Supplier<Path> file;
     private final Supplier<Optional<Reconciler>> healer;
     private final AddressFollower addresses;
-    private final PinnedAgentKeys keys;
     private final Membership membership;
     private HoldfastConfig config;
     private MemberList followed = MemberList.EMPTY;
@@ -68,12 +66,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
         this.config = config;
         this.file = file;
         this.healer = healer;
-        this.keys = new PinnedAgentKeys(stateDir.resolve("agent-keys"));
-        this.membership = new Membership(() -> StateFolder.in(stateDir), keys);
-    }
-
-    public PinnedAgentKeys keys() {
-        return keys;
+        this.membership = new Membership(() -> StateFolder.in(stateDir));
     }
 
     public Membership membership() {

@@ -41,7 +41,7 @@ public final class PeerChannelWiring implements AutoCloseable {
      * @param master whether this host is MASTER of anything
      * @param healer empty while the Swarm is not watched
      * @param others answers requests about the Swarm, for the status and for test packets
-     * @param host has the member list and the agents' keys
+     * @param host has the member list
      */
     public PeerChannelWiring(
             BooleanSupplier master,
@@ -58,7 +58,6 @@ public final class PeerChannelWiring implements AutoCloseable {
                 this::report,
                 LocalAddresses.ofThisHost()::current,
                 () -> nodes.of(world()),
-                host.keys(),
                 membership,
                 host);
     }

@@ -56,14 +56,12 @@ public record HoldfastConfig(
      *
      * @param listen a literal address and a port 1..65535; default {@code 0.0.0.0:9652}
      * @param secrets this agent authenticates with the first and accepts all of them; empty: there is no channel
-     * @param agents where all agents listen, this one included; empty: the member list counts
      * @param seeds agents to ask for the member list
      * @param signAdverts when adverts are signed with a key from the secret
      */
     public record PeersConfig(
             InetSocketAddress listen,
             List<ClusterSecret> secrets,
-            List<InetSocketAddress> agents,
             List<InetSocketAddress> seeds,
             SignAdverts signAdverts) {
         /** The default port. */
@@ -71,7 +69,6 @@ public record HoldfastConfig(
 
         public PeersConfig {
             secrets = List.copyOf(secrets);
-            agents = List.copyOf(agents);
             seeds = List.copyOf(seeds);
         }
 

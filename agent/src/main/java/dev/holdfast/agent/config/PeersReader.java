@@ -15,7 +15,7 @@ import java.util.Set;
 /** Reads {@code peers}. Messages never show a secret. */
 final class PeersReader {
     private static final String AGENT_FORM =
-            "a list of all agents' own addresses, each ADDRESS or ADDRESS:PORT with a literal"
+            "a list of members' own addresses, each ADDRESS or ADDRESS:PORT with a literal"
                     + " address, and none a virtual address";
     private static final String OTHERS_FORM = "a list of { file = PATH } or { credential = NAME }, 3 at most";
     private static final int MAX_OTHER_SECRETS = 3;
@@ -54,8 +54,7 @@ final class PeersReader {
                 secrets.add(other.value());
             }
         }
-        List<InetSocketAddress> agents = agents(peers, "agents", listen.getPort(), virtual);
-        List<InetSocketAddress> seeds = agents(peers, "seeds", listen.getPort(), virtual);
+        List<InetSocketAddress> seeds = seeds(peers, listen.getPort(), virtual);
         HoldfastConfig.SignAdverts sign = peers.choice(
                 "sign-adverts", List.of(HoldfastConfig.SignAdverts.values()), HoldfastConfig.SignAdverts.AUTO);
         if (!hasSecret && sign == HoldfastConfig.SignAdverts.ALWAYS) {
@@ -70,13 +69,14 @@ final class PeersReader {
                     "another new secret: by chance, two of these give the adverts' keys the same id");
         }
         peers.finish();
-        return new PeersConfig(listen, secrets, agents, seeds, sign);
+        return new PeersConfig(listen, secrets, seeds, sign);
     }
 
-    private List<InetSocketAddress> agents(HoconSection peers, String key, int port, Set<IpAddress> virtual) {
+    private List<InetSocketAddress> seeds(HoconSection peers, int port, Set<IpAddress> virtual) {
         List<InetSocketAddress> agents = new ArrayList<>();
         Set<InetSocketAddress> seen = new HashSet<>();
-        for (HoconSection.Placed<InetSocketAddress> placed : peers.list(key, AGENT_FORM, text -> agent(text, port))) {
+        for (HoconSection.Placed<InetSocketAddress> placed :
+                peers.list("seeds", AGENT_FORM, text -> agent(text, port))) {
             InetSocketAddress agent = placed.value();
             if (virtual.contains(IpAddress.of(agent.getAddress().getAddress()))) {
                 report.fault(

@@ -8,7 +8,6 @@ import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.peer.RefusalLog.PeerCounters;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -32,7 +31,7 @@ public final class JoinClient implements AutoCloseable {
     private final InetSocketAddress address;
     private final String where;
 
-    /** Starts to connect. It uses a name of its own, because the host's may still belong to an old key. */
+    /** Starts to connect. It uses a name of its own, because this host's agent may be connected already. */
     public JoinClient(InetSocketAddress address, ClusterSecret secret) throws GeneralSecurityException {
         this.address = address;
         this.where = address.getAddress().getHostAddress();
@@ -40,7 +39,6 @@ public final class JoinClient implements AutoCloseable {
                 "join-" + UUID.randomUUID(),
                 new InetSocketAddress(0),
                 List.of(secret),
-                new PinnedAgentKeys(null),
                 (_, _) -> "",
                 new PeerCounters(),
                 PeerLimits.DEFAULT);

@@ -12,8 +12,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The addresses of the other agents, and the number of agents. Those of {@code peers.agents} count, or else the
- * members.
+ * The addresses of the other agents, and the number of agents. Only members count.
  *
  * @param counting the other agents that are members
  * @param found other possible agents, which can be asked but do not count
@@ -49,10 +48,9 @@ record ConfiguredPeers(
         List<InetSocketAddress> ofMembers = members.stream()
                 .flatMap(member -> member.details().endpoints().stream())
                 .toList();
-        List<InetSocketAddress> named = config.agents().isEmpty() ? ofMembers : config.agents();
-        Set<InetSocketAddress> counting = new LinkedHashSet<>(named);
+        Set<InetSocketAddress> counting = new LinkedHashSet<>(ofMembers);
         counting.removeIf(isSelf);
-        Set<InetSocketAddress> found = new LinkedHashSet<>(ofMembers);
+        Set<InetSocketAddress> found = new LinkedHashSet<>();
         // A seed may have another address by now. It is only needed to find the others.
         if (members.isEmpty()) {
             found.addAll(config.seeds());
@@ -62,8 +60,7 @@ record ConfiguredPeers(
                 || list.forgot(address.getAddress())
                 || counting.stream().anyMatch(one -> one.getAddress().equals(address.getAddress())));
         // This agent counts itself even if it is not listed. Too high a count is safe; too low a count is not.
-        return new ConfiguredPeers(
-                counting, found, (config.agents().isEmpty() ? members.size() : counting.size()) + 1, members);
+        return new ConfiguredPeers(counting, found, members.size() + 1, members);
     }
 
     /** {@return all addresses to connect to} */

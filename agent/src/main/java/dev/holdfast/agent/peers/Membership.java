@@ -4,7 +4,6 @@ import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
@@ -31,7 +30,6 @@ public final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
     private final Supplier<StateFolder> folder;
-    private final PinnedAgentKeys keys;
 
     /** The list that each connected agent sent last. */
     private final Map<String, MemberList> heard = new HashMap<>();
@@ -52,9 +50,8 @@ public final class Membership {
     record Surroundings(String self, Set<String> connected, Set<InetAddress> routers, Set<InetAddress> seeds) {}
 
     /** @param folder not used by an agent without a secret */
-    public Membership(Supplier<StateFolder> folder, PinnedAgentKeys keys) {
+    public Membership(Supplier<StateFolder> folder) {
         this.folder = folder;
-        this.keys = keys;
     }
 
     /** {@return the current list} */
@@ -81,7 +78,6 @@ public final class Membership {
         MemberList kept = listFor(secrets);
         if (!kept.equals(list)) {
             LOG.warn("Peers: the secret is new, so the list of members starts anew");
-            list.entries().forEach(entry -> keys.unpin(entry.name()));
         }
         list = kept;
         cluster = clusterOf(secrets.getFirst());
@@ -215,9 +211,6 @@ public final class Membership {
             if (entry.generation()
                     > before.entry(entry.name()).map(Member::generation).orElse(0L)) {
                 LOG.info("Peers: {} {}", entry.name(), entry.present() ? "has joined" : "is forgotten");
-                if (entry.generation() > 1) {
-                    keys.unpin(entry.name());
-                }
             }
         }
         if (next.signing() != before.signing()) {

@@ -210,13 +210,12 @@ public final class PeerCodec {
     }
 
     private static <T> T read(String text, Map<String, Class<? extends T>> kinds) throws UnreadableException {
-        Class<? extends T> kind = null;
         try {
             JsonNode root = JSON.readTree(text);
             if (root == null || !root.path(TYPE).isTextual() || !root.path(BODY).isObject()) {
                 throw malformed("a message must be an object with type and body");
             }
-            kind = kinds.get(root.path(TYPE).textValue());
+            Class<? extends T> kind = kinds.get(root.path(TYPE).textValue());
             if (kind == null) {
                 throw new UnreadableException(PeerRefusal.UNKNOWN_REQUEST, "unknown message type");
             }
@@ -225,15 +224,10 @@ public final class PeerCodec {
             requireComplete(message, kind.getSimpleName());
             return message;
         } catch (JsonProcessingException e) {
-            throw malformed(safeErrorMessage(kind, e.getOriginalMessage()));
+            throw malformed(firstLine(e.getOriginalMessage()));
         } catch (IOException | IllegalArgumentException | ArithmeticException e) {
-            throw malformed(safeErrorMessage(kind, String.valueOf(e.getMessage())));
+            throw malformed(firstLine(String.valueOf(e.getMessage())));
         }
-    }
-
-    /** Jackson's message quotes the input, which may contain a join token. */
-    private static String safeErrorMessage(@Nullable Class<?> kind, String message) {
-        return kind == PeerReply.Tokens.class ? "Tokens that can't be read" : firstLine(message);
     }
 
     /** Rejects null where the JSpecify annotations forbid it. Jackson ignores them. */

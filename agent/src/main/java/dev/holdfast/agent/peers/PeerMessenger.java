@@ -10,7 +10,6 @@ import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.peer.RefusalLog.PeerCounters;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
@@ -70,7 +69,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private final Supplier<AgentReport> own;
     private final Supplier<Set<InetAddress>> local;
     private final Supplier<Set<InetAddress>> swarm;
-    private final PinnedAgentKeys keys;
     private final Membership membership;
     private final ThisHost host;
     private final PeerCounters counters = new PeerCounters();
@@ -82,8 +80,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private volatile @Nullable Settings settings;
     private volatile @Nullable PeerChannel channel;
     private volatile ConfiguredPeers configuredPeers = ConfiguredPeers.EMPTY;
-    /** This agent's entry in the list, if that is not a local address. */
-    private volatile @Nullable InetSocketAddress translatedAddress;
 
     private volatile String fault = "";
     private volatile boolean closed;
@@ -131,21 +127,18 @@ public final class PeerMessenger implements Peers, AutoCloseable {
      * @param own this agent's report
      * @param local this host's addresses
      * @param swarm where the Swarm's nodes are, see {@link SwarmAddresses}
-     * @param keys the keys that identify agents
      */
     public PeerMessenger(
             PeerRequestHandler requestHandler,
             Supplier<AgentReport> own,
             Supplier<Set<InetAddress>> local,
             Supplier<Set<InetAddress>> swarm,
-            PinnedAgentKeys keys,
             Membership membership,
             ThisHost host) {
         this.requestHandler = requestHandler;
         this.own = own;
         this.local = local;
         this.swarm = swarm;
-        this.keys = keys;
         this.membership = membership;
         this.host = host;
     }
@@ -197,7 +190,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private synchronized void reopen(Settings current) {
         closeChannel();
-        translatedAddress = null;
         if (closed || !current.config().isOn()) {
             configuredPeers = ConfiguredPeers.EMPTY;
             return;
@@ -207,7 +199,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     current.node(),
                     current.config().listen(),
                     current.config().secrets(),
-                    keys,
                     this::answer,
                     counters,
                     PeerLimits.DEFAULT);
@@ -252,19 +243,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         others.removeAll(current.virtualAddresses());
         Predicate<InetSocketAddress> isLocal =
                 address -> address.getPort() == port && localAddresses.contains(address.getAddress());
-        List<InetSocketAddress> listed = current.config().agents();
-        // Behind NAT, an agent finds itself only by dialling. But a stranger can send a connection back to its caller,
-        // so that counts only once, and only if the list has no local address.
-        InetSocketAddress found = translatedAddress;
-        if (listed.stream().anyMatch(isLocal)) {
-            translatedAddress = null;
-        } else if (found == null || !listed.contains(found)) {
-            translatedAddress = states.stream()
-                    .filter(state -> state.refusal() == PeerRefusal.SELF && listed.contains(state.address()))
-                    .map(PeerState::address)
-                    .findFirst()
-                    .orElse(null);
-        }
         Endpoint inSwarm = Endpoint.parse(own.get().nodeAddress(), port);
         others.remove(inSwarm == null ? null : inSwarm.address());
         Set<InetAddress> routers = new HashSet<>(host.masters());
@@ -277,12 +255,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         routers.removeAll(current.virtualAddresses());
         others.addAll(routers);
         updateMembers(current, connectedNames(states), routers);
-        configuredPeers = ConfiguredPeers.of(
-                current.config(),
-                current.node(),
-                membership.list(),
-                others,
-                isLocal.or(address -> address.equals(translatedAddress)));
+        configuredPeers = ConfiguredPeers.of(current.config(), current.node(), membership.list(), others, isLocal);
     }
 
     private static Set<String> connectedNames(List<PeerState> states) {
@@ -338,16 +311,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         return after;
     }
 
-    /** False if {@code peers.agents} says who counts. */
-    private boolean countsMembers() {
-        Settings current = settings;
-        return current != null
-                && current.config().isOn()
-                && current.config().agents().isEmpty();
-    }
-
     int configured() {
-        return countsMembers() ? membership.list().members().size() : configuredPeers.configured();
+        return isOff() ? 0 : membership.list().members().size();
     }
 
     /** {@return whether the configuration has no channel} */
@@ -366,12 +331,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             String name = state.name();
             if (name != null) {
                 byAddress.merge(state.address().getAddress(), name, (old, _) -> state.connected() ? name : old);
-                if (!countsMembers() && configuredPeers.counting().contains(state.address())) {
-                    counted.add(name);
-                }
             }
         }
-        if (countsMembers()) {
+        if (!isOff()) {
             membership.list().members().forEach(member -> counted.add(member.name()));
         }
         return new Hosts(isOff(), configured(), reports.all(), counted, byAddress);
@@ -501,8 +463,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 currentFault.isEmpty()
                         ? "listening at " + PeerStatusRows.text(current.config().listen())
                         : currentFault,
-                // Before the first round, use the number of configured agents.
-                known.equals(ConfiguredPeers.EMPTY) ? current.config().agents().size() : known.configured(),
+                known.configured(),
                 PeerStatusRows.of(open == null ? List.of() : open.peers(), known, reports.all(), System.nanoTime()),
                 requests.all(),
                 counters.all().entrySet().stream()

@@ -72,8 +72,7 @@ final class PeerStatusRows {
                         .map(AgentReport::state)
                         .map(Enum::name)
                         .orElse(""),
-                state == null ? "its address is unknown" : reason(state),
-                state != null && state.refusal() == PeerRefusal.KEY_CHANGED);
+                state == null ? "its address is unknown" : reason(state));
     }
 
     private static String reason(PeerState state) {

@@ -148,13 +148,6 @@ public final class ClusterFindings {
         String host = agent.name();
         if (agent.self()) {
             add(Code.HOST_SILENT, host, "the agent here hangs: " + agent.error(), "sudo systemctl restart holdfast");
-        } else if (agent.silence() == Silence.KEY_CHANGED) {
-            String why = "because one has a new key: it lost its state folder, or two hosts have one name";
-            add(
-                    Code.HOST_SILENT,
-                    host,
-                    host + " and this host do not talk, " + why,
-                    "sudo holdfast join ANOTHER_HOST   # on the host with the new key");
         } else {
             // Only a host with a name is in the list that "holdfast forget" changes.
             String forget = Layout.after("   # if it is gone for good: sudo holdfast forget ", agent.node());

@@ -90,8 +90,7 @@ public record ClusterReport(
     /** Why a host that is not down gives no status. */
     public enum Silence implements LabelledEnum {
         /** Its reports still arrive. */
-        ONE_WAY,
-        KEY_CHANGED
+        ONE_WAY
     }
 
     /** Addresses that move together, and who takes them over. */

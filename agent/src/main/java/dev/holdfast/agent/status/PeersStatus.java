@@ -64,8 +64,7 @@ public record PeersStatus(
             @Nullable Long heardSecondsAgo,
             boolean master,
             String swarmState,
-            String reason,
-            boolean keyChanged) {
+            String reason) {
 
         /** {@return its address without the port} */
         public String host() {

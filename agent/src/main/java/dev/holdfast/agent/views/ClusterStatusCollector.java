@@ -64,7 +64,7 @@ public final class ClusterStatusCollector {
                 peer.host(),
                 peer.name(),
                 reply instanceof PeerReply.NoAnswer(String why) ? why : reply.objection(),
-                peer.keyChanged() ? Silence.KEY_CHANGED : alive ? Silence.ONE_WAY : null,
+                alive ? Silence.ONE_WAY : null,
                 heard == null || alive ? null : now.minusSeconds(heard));
     }
 }

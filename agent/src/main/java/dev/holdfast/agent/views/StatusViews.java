@@ -118,7 +118,7 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
                         && members.get().entry(name).isEmpty()
                         && known.stream().map(PeersStatus.Peer::name).noneMatch(name::equals))
                 .sorted()
-                .map(name -> new PeersStatus.Peer(name, "", false, false, null, false, "", "never heard", false));
+                .map(name -> new PeersStatus.Peer(name, "", false, false, null, false, "", "never heard"));
         return Stream.concat(known.stream(), unknown).toList();
     }
 

@@ -185,7 +185,6 @@ class HoconLoaderTest {
                 new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PeersConfig.PORT),
                 List.of(),
                 List.of(),
-                List.of(),
                 HoldfastConfig.SignAdverts.AUTO);
         HttpConfig http =
                 new HttpConfig(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), List.of(), false);

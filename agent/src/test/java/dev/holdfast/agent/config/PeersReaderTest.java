@@ -74,13 +74,13 @@ class PeersReaderTest {
 
         PeersConfig peers = load("""
                 listen = "[::]:7000", secret.file = "%s", other-secrets = [{ credential = old }, { file = "%s" }]
-                agents = ["10.0.0.1", "10.0.0.2:7001", "fd00::3", "[fd00::4]", "[fd00::5]:7002"]
+                seeds  = ["10.0.0.1", "10.0.0.2:7001", "fd00::3", "[fd00::4]", "[fd00::5]:7002"]
                 """.formatted(file, file));
 
         assertThat(peers.isOn()).isTrue();
         assertThat(peers.listen()).isEqualTo(at("::", 7000));
         assertThat(peers.secrets()).containsExactly(ClusterSecret.parse(SECRET), ClusterSecret.parse(OLD));
-        assertThat(peers.agents())
+        assertThat(peers.seeds())
                 .containsExactly(
                         at("10.0.0.1", 7000),
                         at("10.0.0.2", 7001),
@@ -122,13 +122,13 @@ class PeersReaderTest {
             other-secrets = [0123456789abcdef0123456789abcdef]            | { file = PATH }
             other-secrets = 0123456789abcdef0123456789abcdef              | { file = PATH }
             other-secrets = [{ credential = c }]                          | uses to authenticate itself
-            agents = ["10.0.0.70"]                                        | none a virtual address
-            agents = ["10.0.0.1", "10.0.0.1:9652"]                        | each agent once
-            agents = ["cube01"]                                           | literal address
-            agents = ["224.0.0.18"]                                       | own addresses
-            agents = ["10.0.0.1:0"]                                       | 1..65535
+            seeds  = ["10.0.0.70"]                                        | none a virtual address
+            seeds  = ["10.0.0.1", "10.0.0.1:9652"]                        | each agent once
+            seeds  = ["cube01"]                                           | literal address
+            seeds  = ["224.0.0.18"]                                       | own addresses
+            seeds  = ["10.0.0.1:0"]                                       | 1..65535
             listen = "localhost:1"                                        | literal address
-            agent = []                                                    | did you mean agents
+            seed = []                                                     | did you mean seeds
             """)
     void whatIsWrongIsNamedAndNeverShown(String peers, String message) throws Exception {
         file("c", SECRET, "rw-------");

@@ -239,8 +239,8 @@ class AgentMetricsTest {
                         "",
                         3,
                         List.of(
-                                new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, 1L, true, "", "", false),
-                                new PeersStatus.Peer("", "10.0.0.3:9652", true, false, null, false, "", "", false)),
+                                new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, 1L, true, "", ""),
+                                new PeersStatus.Peer("", "10.0.0.3:9652", true, false, null, false, "", "")),
                         Map.of("report", Map.of("answered", 7L)),
                         Map.of(PeerRefusal.WRONG_SECRET.label(), 8L),
                         false),

@@ -29,13 +29,8 @@ class ConfiguredPeersTest {
         return Arrays.stream(literals).map(ConfiguredPeersTest::ip).toList();
     }
 
-    private static ConfiguredPeers directory(List<InetAddress> members, List<InetAddress> swarm, String... agents) {
-        PeersConfig config = new PeersConfig(
-                at("0.0.0.0"),
-                List.of(),
-                Arrays.stream(agents).map(ConfiguredPeersTest::at).toList(),
-                List.of(),
-                SignAdverts.AUTO);
+    private static ConfiguredPeers directory(List<InetAddress> members, List<InetAddress> swarm) {
+        PeersConfig config = new PeersConfig(at("0.0.0.0"), List.of(), List.of(), SignAdverts.AUTO);
         MemberList list = members.isEmpty()
                 ? MemberList.EMPTY
                 : MemberList.EMPTY.join(
@@ -52,36 +47,22 @@ class ConfiguredPeersTest {
     }
 
     @Test
-    void theListCountsWithThisAgentOnItOnce() {
-        ConfiguredPeers found = directory(List.of(), List.of(), "10.0.0.1", "10.0.0.2", "10.0.0.3");
-        assertThat(found.configured()).isEqualTo(3);
-        assertThat(found.counting()).containsExactlyInAnyOrder(at("10.0.0.2"), at("10.0.0.3"));
-    }
-
-    @Test
-    void whoeverIsNotOnItsOwnListCountsItselfAllTheSame() {
-        ConfiguredPeers found = directory(List.of(), List.of(), "10.0.0.2", "10.0.0.3");
-        assertThat(found.configured()).isEqualTo(3);
-    }
-
-    @Test
     void whoeverIsFoundIsAskedButDoesNotCount() {
-        ConfiguredPeers found =
-                directory(ips("10.0.0.2"), ips("10.0.0.2", "10.0.0.1", "10.0.0.4"), "10.0.0.1", "10.0.0.2", "10.0.0.3");
-        assertThat(found.configured()).isEqualTo(3);
+        ConfiguredPeers found = directory(ips("10.0.0.2"), ips("10.0.0.2", "10.0.0.1", "10.0.0.4"));
+        assertThat(found.configured()).isEqualTo(2);
         assertThat(found.found()).containsExactly(at("10.0.0.4"));
-        assertThat(found.all()).containsExactlyInAnyOrder(at("10.0.0.2"), at("10.0.0.3"), at("10.0.0.4"));
+        assertThat(found.all()).containsExactlyInAnyOrder(at("10.0.0.2"), at("10.0.0.4"));
     }
 
     @Test
-    void withoutAListAMemberCountsOnceAndIsAskedAtAllItsAddresses() {
+    void aMemberCountsOnceAndIsAskedAtAllItsAddresses() {
         ConfiguredPeers found = directory(ips("10.0.0.2", "fd00::2", "fe80::2"), ips("10.0.0.9"));
         assertThat(found.configured()).isEqualTo(2);
         assertThat(found.counting()).containsExactlyInAnyOrder(at("10.0.0.2"), at("fd00::2"));
     }
 
     @Test
-    void withNeitherOnlyThisAgentCountsWhoeverIsFound() {
+    void withoutMembersOnlyThisAgentCountsWhoeverIsFound() {
         ConfiguredPeers found = directory(List.of(), ips("10.0.0.2"));
         assertThat(found.configured()).isOne();
         assertThat(found.counting()).isEmpty();

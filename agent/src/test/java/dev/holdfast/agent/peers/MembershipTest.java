@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.host.StateFolder;
@@ -25,7 +24,7 @@ class MembershipTest {
     Path state;
 
     private Membership started(ClusterSecret... secrets) {
-        Membership members = new Membership(() -> StateFolder.in(state), new PinnedAgentKeys(null));
+        Membership members = new Membership(() -> StateFolder.in(state));
         members.open(List.of(secrets));
         round(members, Set.of(), Set.of());
         return members;

@@ -1,9 +1,11 @@
 package dev.holdfast.agent.peers;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.holdfast.agent.peers.PeerCodec.UnreadableException;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
@@ -88,7 +90,7 @@ class PeerCodecTest {
                 new PeerRequest.WhatIf(
                         new Loss(Set.of("m2"), Set.of("b"), Set.of("gateway"), Set.of(), Set.of("a")), false, "a"),
                 new PeerRequest.Standing("node"),
-                new PeerRequest.Tokens("cluster", ""),
+                new PeerRequest.Readmit("node", "proof"),
                 new PeerRequest.Inventory(),
                 new PeerRequest.TasksEnd(List.of("t")),
                 new PeerRequest.CheckServices());
@@ -101,7 +103,7 @@ class PeerCodecTest {
                 new PeerReply.Reached(true),
                 new PeerReply.Done("no leader"),
                 new PeerReply.Standing("cluster", new NodeStatus(NodeStatus.Kind.LIMBO, false)),
-                new PeerReply.Tokens(new Secret("S"), List.of(new Endpoint("10.0.0.1", 2377))),
+                new PeerReply.Admitted(true, List.of(new Endpoint("10.0.0.1", 2377)), "proof"),
                 new PeerReply.Inventory("cluster", new SwarmObjects(List.of())),
                 new PeerReply.Inventory(
                         "cluster", new SwarmObjects(List.of(new SwarmObjects.Item("service", "id", "web", "f")))),
@@ -271,13 +273,12 @@ class PeerCodecTest {
     }
 
     @Test
-    void aTokenIsNotQuotedByWhoeverCannotReadIt() {
-        for (String token : List.of("\"SWMTKN-1-x\"", "{\"reveal\":[\"SWMTKN-1-x\"]}", "{\"SWMTKN-1-x\":1}")) {
-            String text = "{\"type\":\"Tokens\",\"body\":{\"token\":" + token + ",\"managers\":[]}}";
-            UnreadableException refused = catchThrowableOfType(UnreadableException.class, () -> PeerCodec.reply(text));
-            assertThat(refused).as(token).isNotNull();
-            assertThat(refused.toString()).doesNotContain("SWMTKN");
-        }
+    void noMessageCanCarryAJoinToken() {
+        noClasses()
+                .should()
+                .dependOnClassesThat()
+                .belongToAnyOf(Secret.class)
+                .check(new ClassFileImporter().importPackagesOf(PeerReply.class));
     }
 
     @Test

@@ -10,7 +10,6 @@ import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -125,8 +124,7 @@ class PeerMessengerTest {
     }
 
     private PeerMessenger link(String name) {
-        PinnedAgentKeys keys = new PinnedAgentKeys(null);
-        Membership membership = new Membership(() -> StateFolder.in(state.resolve(name)), keys);
+        Membership membership = new Membership(() -> StateFolder.in(state.resolve(name)));
         memberships.put(name, membership);
         PeerRequestHandler unknown = (_, _) ->
                 new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
@@ -135,7 +133,6 @@ class PeerMessengerTest {
                 () -> report(name),
                 () -> Set.of(HERE),
                 Set::of,
-                keys,
                 membership,
                 new Loopback(addresses.get(Math.max(0, NAMES.indexOf(name))).getPort()));
     }
@@ -145,11 +142,7 @@ class PeerMessengerTest {
                 .apply(
                         NAMES.get(index),
                         new PeersConfig(
-                                addresses.get(index),
-                                List.of(secrets),
-                                addresses,
-                                List.of(),
-                                HoldfastConfig.SignAdverts.AUTO),
+                                addresses.get(index), List.of(secrets), addresses, HoldfastConfig.SignAdverts.AUTO),
                         List.of(),
                         Set.of());
     }
@@ -160,7 +153,9 @@ class PeerMessengerTest {
                                 .map(heard -> heard.report().agent()))
                         .containsExactly(names));
         // A report may come over their connection before this one has its own.
-        await().atMost(SOON).until(() -> link.status().connected() >= names.length);
+        await().atMost(SOON)
+                .until(() -> link.status().connected() >= names.length
+                        && link.status().configured() > names.length);
     }
 
     @Test
@@ -170,7 +165,7 @@ class PeerMessengerTest {
         awaitHeard(links.get(2), "a", "b");
         for (PeerMessenger link : links) {
             assertThat(link.configured()).isEqualTo(3);
-            assertThat(NAMES.stream().filter(link.hosts()::counts)).hasSize(2);
+            assertThat(NAMES.stream().filter(link.hosts()::counts)).hasSize(3);
             assertThat(link.hosts().counts("stranger")).isFalse();
             assertThat(NAMES).contains(link.hosts().agentAt(new Endpoint(HERE.getHostAddress(), 2377)));
             assertThat(link.hosts().agentAt(MANAGER)).isEmpty();
@@ -259,31 +254,6 @@ class PeerMessengerTest {
                     assertThat(peer.swarmState()).isEqualTo("NO_LEADER");
                 });
         assertThat(links.get(0).configured()).isEqualTo(3);
-    }
-
-    /** The second entry is this agent under another name, as when a stranger sends the connection back. */
-    @Test
-    void aConnectionThatComesBackDoesNotLowerTheCount() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
-        PeerMessenger link = link("d");
-        links.add(link);
-        link.apply(
-                "d",
-                new PeersConfig(
-                        new InetSocketAddress(port),
-                        List.of(SECRET),
-                        List.of(new InetSocketAddress(HERE, port), new InetSocketAddress("127.0.0.2", port)),
-                        List.of(),
-                        HoldfastConfig.SignAdverts.AUTO),
-                List.of(),
-                Set.of());
-        await().atMost(SOON)
-                .until(() -> link.status().peers().stream()
-                        .anyMatch(peer -> peer.counts() && peer.reason().contains("self")));
-        await().during(Duration.ofSeconds(3)).atMost(SOON).until(() -> link.configured() == 2);
     }
 
     private List<String> left() {

@@ -287,13 +287,6 @@ class ClusterFindingsTest {
     }
 
     @Test
-    void aHostThatRefusesAKeyIsNotCalledDown() throws Exception {
-        ClusterReport all = swarm("{}", """
-                {"address": "10.0.0.2", "node": "b", "silence": "key-changed", "error": "key-changed: it claims to be b"}""");
-        assertThat(all.problems().toString()).contains("sudo holdfast join").doesNotContain("firewall");
-    }
-
-    @Test
     void aBackupWithoutASecretDoesNotClaimToBeNext() throws Exception {
         ObjectNode all = cluster("c BACKUP 51 80 60");
         all.withObject("/agents/0/status/peers").put("enabled", false);

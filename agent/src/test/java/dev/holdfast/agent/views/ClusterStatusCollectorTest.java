@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class ClusterStatusCollectorTest {
 
     private static ObjectNode ask(String status) {
-        return gather(status, new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, 0L, false, "", "", false));
+        return gather(status, new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, 0L, false, "", ""));
     }
 
     private static ObjectNode gather(String status, PeersStatus.Peer... peers) {
@@ -81,8 +81,8 @@ class ClusterStatusCollectorTest {
     void whoCanNotBeAskedIsNamedWithTheReason() {
         ObjectNode all = gather(
                 "",
-                new PeersStatus.Peer("b", "[fd00::2]:9652", true, false, 90L, false, "", "unreachable", false),
-                new PeersStatus.Peer("c", "10.0.0.3:9652", true, false, 0L, false, "", "too-slow", false));
+                new PeersStatus.Peer("b", "[fd00::2]:9652", true, false, 90L, false, "", "unreachable"),
+                new PeersStatus.Peer("c", "10.0.0.3:9652", true, false, 0L, false, "", "too-slow"));
 
         assertThat(all.findValuesAsText("address")).containsExactly("this host", "fd00::2", "10.0.0.3");
         assertThat(all.findValuesAsText("error")).containsExactly("unreachable", "too-slow");

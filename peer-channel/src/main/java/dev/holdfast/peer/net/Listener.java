@@ -13,6 +13,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -73,7 +74,12 @@ public final class Listener implements AutoCloseable {
     public void close() {
         var _ = server.close().awaitUninterruptibly();
         var _ = clients.close();
-        // The JDK releases a socket only in the selector's next turn.
-        var _ = NetworkLoop.LOOP.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly();
+        // The JDK releases a socket only in the selector's next turn. A task that the loop schedules itself runs after
+        // that.
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        NetworkLoop.LOOP.execute(() -> {
+            var _ = NetworkLoop.LOOP.schedule(() -> released.complete(true), 1, TimeUnit.MILLISECONDS);
+        });
+        released.join();
     }
 }

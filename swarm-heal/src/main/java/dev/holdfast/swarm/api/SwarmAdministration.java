@@ -85,9 +85,6 @@ public interface SwarmAdministration {
         }
     }
 
-    /** The join tokens of a Swarm, one for each role. */
-    record JoinTokens(Secret worker, Secret manager) {}
-
     /** Pauses an active node and gives it the label {@code holdfast.paused}, or undoes that. */
     @Changes
     ApiReply<String> hold(String nodeId, boolean held);

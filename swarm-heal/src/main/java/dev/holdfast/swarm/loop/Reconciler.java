@@ -209,12 +209,9 @@ public final class Reconciler {
             case PeerRequest.Dismiss _ -> dropped.dismiss(from);
 
             case PeerRequest.Standing(String nodeId) ->
-                new RejoinAnswers(world(), ports.administration()).standing(nodeId);
-            case PeerRequest.Inventory _ -> new RejoinAnswers(world(), ports.administration()).inventory();
-            case PeerRequest.Tokens tokens -> {
-                tell(new Observation.Requested(from, request));
-                yield new RejoinAnswers(world(), ports.administration()).token(from, tokens);
-            }
+                new RejoinAnswers(world, ports.administration()).standing(nodeId);
+            case PeerRequest.Inventory _ -> new RejoinAnswers(world, ports.administration()).inventory();
+            case PeerRequest.Readmit readmit -> new RejoinAnswers(world, ports.administration()).readmit(from, readmit);
 
             default -> new PeerReply.Refused("unknown-request", "not about healing");
         };

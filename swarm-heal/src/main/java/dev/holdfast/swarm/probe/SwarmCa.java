@@ -1,11 +1,8 @@
 package dev.holdfast.swarm.probe;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.Secret;
-import dev.holdfast.swarm.host.StateFolder;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.math.BigInteger;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -33,22 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SwarmCa(String clusterId, String trustRoot) {
 
-    /** {@code SWMTKN-1-DIGEST-SECRET}; with FIPS {@code SWMTKN-2-1-DIGEST-SECRET}. */
-    private static final Pattern TOKEN = Pattern.compile("SWMTKN-(?:1|2-[01])-([0-9a-z]{50})-.+");
-
     private static final Pattern MANAGER = Pattern.compile("CN=([0-9a-z]+),OU=swarm-manager,O=([0-9a-z]+)");
-    private static final int DIGEST_RADIX = 36;
-
-    /**
-     * {@return whether a join token contains the digest of this CA} This is no proof: anybody who knows the certificate
-     * can write such a token.
-     */
-    public boolean matchesToken(Secret token) {
-        Matcher parts = TOKEN.matcher(token.reveal());
-        return parts.matches()
-                && new BigInteger(parts.group(1), DIGEST_RADIX)
-                        .equals(new BigInteger(StateFolder.checksum(trustRoot), 16));
-    }
 
     /**
      * {@return whether a manager of this Swarm listens there, other than this node} The TLS handshake proves that it has the key of a manager

@@ -98,7 +98,9 @@ public final class Sensors {
                         .map(lost -> ports.addresses()
                                 .replacementFor(lost, world.settings().swarm().vips()))
                         .map(source -> source.address());
-            case Question.WayBack way -> JoinAccess.obstacle(ports, way, world);
+            case Question.JoinTokensSynced(boolean keep) ->
+                keep ? SavedJoinTokens.update(ports) : SavedJoinTokens.delete(ports);
+            case Question.WayBack way -> JoinAccess.obstacle(ports, way);
 
             // Data.
             case Question.LivingNodes _ -> livingNodes(world.memory().tasks());

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Attachment;
@@ -198,7 +198,7 @@ class DockerSwarmAdministrationTest {
     void tokensAreReadAndAnAnswerWithoutThemIsNotUnderstood() {
         answer("/swarm", 200, "{\"JoinTokens\":{\"Worker\":\"w\",\"Manager\":\"m\"}}");
         assertThat(administration.tokens())
-                .isEqualTo(new ApiReply.Ok<>(new SwarmAdministration.JoinTokens(new Secret("w"), new Secret("m"))));
+                .isEqualTo(new ApiReply.Ok<>(new JoinTokens(new Secret("w"), new Secret("m"))));
         server.removeContext("/swarm");
         answer("/swarm", 200, "{\"ID\":\"c1\"}");
         assertThat(administration.tokens())

@@ -41,7 +41,9 @@ import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.sense.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -308,6 +310,11 @@ class ManagersRealEngineTest {
                 Agent two = agent(cluster.engine(2), 2, ManagersConfig.defaults(), NoPeers.NONE)) {
             awaitPlan(one, plan -> plan.reasonLabel().equals("as-it-should-be"));
             awaitPlan(two, plan -> plan.reasonLabel().equals("as-it-should-be"));
+            await().atMost(Duration.ofMinutes(1))
+                    .ignoreExceptions()
+                    .untilAsserted(
+                            () -> assertThat(Files.getPosixFilePermissions(directory.resolve("state2/join-tokens")))
+                                    .isEqualTo(PosixFilePermissions.fromString("rw-------")));
             for (String file : List.of("state1/memory.json", "state2/memory.json")) {
                 await().atMost(Duration.ofMinutes(1))
                         .untilAsserted(() ->

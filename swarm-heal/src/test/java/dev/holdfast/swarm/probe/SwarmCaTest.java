@@ -3,7 +3,6 @@ package dev.holdfast.swarm.probe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.Secret;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,20 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 class SwarmCaTest {
     private static final String PASSWORD = "changeit";
     private static final Duration LONG = Duration.ofSeconds(60);
-
-    /** Of a Swarm that Docker 20.10 made. */
-    private static final String REAL = """
-            -----BEGIN CERTIFICATE-----
-            MIIBaTCCARCgAwIBAgIUA0aMCPkWEA0XinihYimc/tObe4AwCgYIKoZIzj0EAwIw
-            EzERMA8GA1UEAxMIc3dhcm0tY2EwHhcNMjYxMjIyMTk1NjAwWhcNNDYxMjE3MTk1
-            NjAwWjATMREwDwYDVQQDEwhzd2FybS1jYTBZMBMGByqGSM49AgEGCCqGSM49AwEH
-            A0IABNDe4YAT4OmaVxppV/aQs8rS5phrFArSpjWhyxEfRWC0WuKHGqxPWJnzMeEs
-            YrOAhcGSziYtbj4Esw8ixUMvGjejQjBAMA4GA1UdDwEB/wQEAwIBBjAPBgNVHRMB
-            Af8EBTADAQH/MB0GA1UdDgQWBBRYQDUtiwkCuQyclmI3tJVUstzwdzAKBggqhkjO
-            PQQDAgNHADBEAiA1O5hsoSkjIxd690AkVu8Cfe7wN2hHzHAzUo+MmrDJSwIgYWCc
-            hQMrBO+vC2Uvm6NQHKELiqIdxTwAyzs0np1ehwc=
-            -----END CERTIFICATE-----
-            """;
 
     @TempDir
     static Path folder;
@@ -137,15 +122,5 @@ class SwarmCaTest {
             Endpoint manager = new Endpoint("127.0.0.1", silent.getLocalPort());
             assertThat(own.verifyManager(manager, "n1", Duration.ofMillis(200))).isFalse();
         }
-    }
-
-    @Test
-    void aTokenNamesTheCa() {
-        SwarmCa real = new SwarmCa("c1", REAL);
-        String digest = "5pdoh6n9qcf1f28y69pb69kgge86t904fahr9ffv3f36wyxk52";
-        assertThat(real.matchesToken(new Secret("SWMTKN-1-" + digest + "-x"))).isTrue();
-        assertThat(real.matchesToken(new Secret("SWMTKN-2-1-" + digest + "-x"))).isTrue();
-        assertThat(own.matchesToken(new Secret("SWMTKN-1-" + digest + "-x"))).isFalse();
-        assertThat(real.matchesToken(new Secret(digest))).isFalse();
     }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.world;
 
 import dev.holdfast.swarm.Swarms;
 import dev.holdfast.swarm.api.HostGateway;
+import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.api.SwarmGateway;
@@ -27,10 +28,8 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.docker.TaskTimes;
-import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.loop.PinWatchdog;
 import dev.holdfast.swarm.world.CallJudge.Change;
-import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +44,7 @@ import java.util.stream.Stream;
 /** The API of a simulated engine, and its host's kernel. Every change goes before the judges. */
 final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministration, HostGateway {
     private static final ClusterFacts CLUSTER = new ClusterFacts("cluster1", false, 4789, "the CA", 0);
-    private static final JoinTokens TOKENS = new JoinTokens(token("worker"), token("manager"));
+    private static final JoinTokens TOKENS = new JoinTokens(new Secret("worker"), new Secret("manager"));
     static final Spec CONFIG = new Spec(DroppedChange.Kind.CONFIG, "settings", "1", new Secret("{}"));
     private static final String STANDALONE = "standalone";
     private static final ApiReply<String> DONE = new ApiReply.Ok<>("done");
@@ -60,11 +59,6 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
         this.host = process.host;
         this.engine = host.docker;
         this.world = host.world;
-    }
-
-    private static Secret token(String role) {
-        String digest = new BigInteger(StateFolder.checksum(CLUSTER.trustRoot()), 16).toString(36);
-        return new Secret("SWMTKN-1-" + "0".repeat(50 - digest.length()) + digest + "-" + role);
     }
 
     private static <T> ApiReply<T> down() {

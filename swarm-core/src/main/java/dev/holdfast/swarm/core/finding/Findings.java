@@ -1,7 +1,9 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -53,6 +55,19 @@ public final class Findings {
                         Code.REPAIR_REFUSED,
                         rule.label(),
                         "Holdfast leaves a repair to you (" + rule.label() + "): " + plan.explanation(),
-                        "sudo holdfast heal status"));
+                        remedy(plan.reason(), world)));
+    }
+
+    private static List<String> remedy(Reason reason, World world) {
+        if (reason != Reason.JOIN_TOKEN_ROTATED && reason != Reason.JOIN_TOKEN_MISSING) {
+            return List.of("sudo holdfast heal status");
+        }
+        OwnNode own = world.memory().roles().own();
+        return List.of(
+                "docker node ls   # on another manager; go on only if it shows a Leader, and this host is not Reachable",
+                "docker node demote " + own.id() + "   # there, if it is listed as Unreachable",
+                "docker swarm join-token manager   # there; or worker, if you have demoted this host on purpose",
+                "docker swarm leave --force   # on this host; stops its tasks",
+                "docker swarm join --token TOKEN MANAGER:2377   # on this host, as printed");
     }
 }

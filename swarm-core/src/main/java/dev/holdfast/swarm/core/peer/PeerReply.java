@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -55,13 +54,14 @@ public sealed interface PeerReply {
     record Standing(String clusterId, NodeStatus standing) implements PeerReply {}
 
     /**
-     * A join token and the managers to join.
+     * The caller may join again, with the join token that it has saved.
      *
-     * @param token for the role that the answering agent chose
+     * @param asManager false if its node was demoted while it was away
+     * @param proof shows that a manager chose this role, and that the saved token is still valid
      */
-    record Tokens(Secret token, List<Endpoint> managers) implements PeerReply {
+    record Admitted(boolean asManager, List<Endpoint> managers, String proof) implements PeerReply {
 
-        public Tokens {
+        public Admitted {
             managers = List.copyOf(managers);
         }
     }

@@ -41,12 +41,12 @@ public sealed interface PeerRequest {
     record Standing(String nodeId) implements PeerRequest {}
 
     /**
-     * Asks for a join token: answered with {@link PeerReply.Tokens}.
+     * Asks a manager to prepare for the return of this host: answered with {@link PeerReply.Admitted}.
      *
-     * @param clusterId the cluster the asking agent means
-     * @param formerNodeId its former node id as a manager of that cluster
+     * @param formerNodeId its former node id as a manager
+     * @param proof shows that the caller has the join token for managers, without revealing it
      */
-    record Tokens(String clusterId, String formerNodeId) implements PeerRequest {}
+    record Readmit(String formerNodeId, String proof) implements PeerRequest {}
 
     /** Asks for the Swarm's objects: answered with {@link PeerReply.Inventory}. */
     record Inventory() implements PeerRequest {}

@@ -100,7 +100,7 @@ public sealed interface Call {
      */
     record Leave(OwnNode former, NodeSetup setup, long epoch) implements Call {}
 
-    /** Joins again, with the token of the first of these agents that gives one. */
+    /** Joins again, through the first of these agents that admits it. */
     record Join(OwnNode former, NodeAddresses addresses, InetAddress advertise, List<String> agents) implements Call {}
 
     /** Leaves a Swarm that the engine has failed to join. */

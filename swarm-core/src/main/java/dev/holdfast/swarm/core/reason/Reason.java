@@ -155,12 +155,12 @@ public enum Reason implements LabelledEnum {
             "this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
     INVENTORY_UNKNOWN("it is not known what would be lost"),
     OLD_TASK_RUNS("this node has left, and joins only after its old tasks have ended"),
-    NO_TOKEN("the other agent gives no token"),
-    /** The token, or the managers that it leads to, are of another CA. */
+    NOT_READMITTED("the other agent does not admit this node"),
+    /** The managers to join are of another CA. */
     ANOTHER_SWARM(
             "the managers to join show no certificate from the CA that this node knows; if it was rotated meanwhile, leave and join by hand"),
-    /** Two copies of one cluster have the same tokens, unless somebody changed them. */
-    ANOTHER_TOKEN("the join token differs from this copy's; if you changed it, leave and join by hand"),
+    JOIN_TOKEN_ROTATED("the Swarm's join token was rotated after this host saved it"),
+    JOIN_TOKEN_MISSING("this host has not saved the Swarm's join token"),
     /** The agent has not yet saved the CA from a leader. */
     AUTHORITY_UNKNOWN("the CA of this node's swarm is unknown, so the swarm can't be verified; leave and join by hand"),
     MANAGERS_OUT_OF_REACH("no manager of the swarm to join can be reached from here"),

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Clears away the former entry of a host that joins again. It would stay in the list for ever, and a manager's still counts in raft.
  *
- * <p>Before the join, a manager that is asked for a token demotes an entry that is in the way. Afterwards the MASTER demotes and removes
+ * <p>Before the join, a manager that is asked to readmit it demotes an entry that is in the way. Afterwards the MASTER demotes and removes
  * an entry that is down while another one with the same host name and address is ready: an address has only one engine.
  */
 public final class OldEntries implements Rule {
@@ -60,7 +60,7 @@ public final class OldEntries implements Rule {
         return first;
     }
 
-    /** {@return why a node that asks for a token must not leave yet, or the pins that must come first; null if it may} */
+    /** {@return why a node that asks to be readmitted must not leave yet, or the pins that must come first; null if it may} */
     public static @Nullable Plan harmOfLeaving(World world, String nodeId) {
         // A node that is down, or has left already, gains nothing by staying out.
         if (world.node(nodeId).filter(SwarmNode::isReady).isEmpty()) {
@@ -79,7 +79,7 @@ public final class OldEntries implements Rule {
         return pinned.isEmpty()
                 ? DataCheck.beforeLeave(world, nodeId)
                 : new Plan.Refuse(
-                        Reason.NO_TOKEN,
+                        Reason.NOT_READMITTED,
                         Excerpt.join(", ", pinned)
                                 + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead");
     }

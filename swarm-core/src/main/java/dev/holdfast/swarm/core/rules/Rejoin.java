@@ -171,7 +171,7 @@ final class Rejoin implements Rule {
         }
         return switch (wish.reason()) {
             case ADDRESS_CHANGED -> ADDRESS_GRACE;
-            // If it asks for a token already, it has waited once, and its own request has led to this.
+            // If it asks to be readmitted already, it has waited once, and its own request has led to this.
             case LIMBO -> consent(wish, world).flatMap(world::answer).isPresent() ? Duration.ZERO : GRACE;
             case STALE_FORK -> {
                 // A copy that has just lost or found its leader waits anew.

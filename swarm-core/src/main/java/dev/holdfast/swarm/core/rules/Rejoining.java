@@ -97,7 +97,7 @@ record Rejoining(World world, History.Entry left, Call.Leave leave, History step
     private Plan join() {
         if (world.hosts().configured() == 0) {
             return new Plan.Refuse(
-                    Reason.PEER_CHANNEL_MISSING, "this node has left its swarm and can't ask for a join token");
+                    Reason.PEER_CHANNEL_MISSING, "this node has left its swarm and can't ask where to join");
         }
         // Its successor would start beside it, on the same volume.
         Optional<TaskContainer> old = world.containers().stream()
@@ -131,7 +131,7 @@ record Rejoining(World world, History.Entry left, Call.Leave leave, History step
                 .map(AgentReport::agent)
                 .collect(Collectors.toCollection(ArrayList::new));
         if (late) {
-            // Each agent gets its turn, so that one with wrong tokens can't keep this node out.
+            // Each agent gets its turn, so that one with wrong answers can't keep this node out.
             steps.last(Action.JOIN)
                     .flatMap(last -> ((Call.Join) last.call()).agents().stream().findFirst())
                     .ifPresent(tried -> Collections.rotate(agents, -agents.indexOf(tried) - 1));

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.Evidence;
 import dev.holdfast.swarm.core.services.CheckSchedule;
 import dev.holdfast.swarm.core.time.Moment;
@@ -45,11 +46,24 @@ public final class Watch {
         if (world.hasLeader()) {
             needs.add(new Need(new Question.Services(), mayMoveTasks(world) ? ALERT : SERVICES));
         }
+        if (world.hasLeader() || (canWrite && isNoManager(world))) {
+            Question<Boolean> tokens = new Question.JoinTokensSynced(world.hasLeader());
+            needs.add(new Need(tokens, world.answer(tokens).orElse(false) ? SELDOM : QUIET));
+        }
         needs.addAll(CheckSchedule.needs(world));
         needs.addAll(Evidence.watched(world));
         needs.addAll(world.memory().absence().needs(world));
         needs.addAll(world.timers().partition().needs(world));
         return needs;
+    }
+
+    /** A manager that has dropped out or is rejoining looks the same to Docker, so this needs the memory and the journal. */
+    private static boolean isNoManager(World world) {
+        boolean worker = world.engine().is(SwarmState.WORKER)
+                && !world.memory().roles().own().manager();
+        return (worker || world.engine().is(SwarmState.INACTIVE))
+                && world.history().running().isEmpty()
+                && Rejoining.of(world) == null;
     }
 
     /** The engine lists a container for some seconds after it has told of its end. */

@@ -50,7 +50,7 @@ public sealed interface Question<T> {
     default boolean dependsOn(Change change) {
         return switch (this) {
             case Services _ -> true;
-            case Poll _ -> change == Change.ENGINE || change == Change.NODE;
+            case Poll _, JoinTokensSynced _ -> change == Change.ENGINE || change == Change.NODE;
             case Containers _, Claimants _ -> change == Change.ENGINE || change == Change.CONTAINER;
             case Local _, Standalone _, LinksDown _ -> change == Change.ENGINE;
             case Dropped _ -> change == Change.SERVICE || change == Change.NODE;
@@ -166,6 +166,13 @@ public sealed interface Question<T> {
     /** What people have made in the Swarm. Needs a leader. */
     record Inventory() implements Question<ApiReply<SwarmObjects>> {}
 
+    /**
+     * Whether the join tokens on this host's disk are up to date. Its sensor updates them, so that they never enter the world.
+     *
+     * @param keep false if this host must no longer have them
+     */
+    record JoinTokensSynced(boolean keep) implements Question<Boolean> {}
+
     /** What a leave would make the engine forget. */
     record Setup() implements Question<ApiReply<NodeSetup>> {}
 
@@ -173,7 +180,7 @@ public sealed interface Question<T> {
     record NewAddress(String old) implements Question<Optional<InetAddress>> {}
 
     /**
-     * What would keep this host from joining; empty if nothing would. It asks these agents for a token, so they may demote its node.
+     * What would keep this host from joining; empty if nothing would. It asks these agents to readmit it, so they may demote its node.
      *
      * @param reachFirst unless empty, nobody is asked before one of these answers
      */

@@ -138,7 +138,7 @@ class PinsTest {
     void aNodeThatWantsToLeaveGetsItsPinsFirst() {
         shop.node(3, "m3", "host3", "manager", "active", "ready").look().hears(3, "m3", null, null);
         assertThat(shop.plan(Rules.PIN)).isEmpty();
-        shop.scene.tell(new Observation.Requested("a3", new PeerRequest.Tokens(Scene.CLUSTER.id(), "m3")));
+        shop.scene.tell(new Observation.Requested("a3", new PeerRequest.Readmit("m3", "proof")));
         assertThat(DataCheck.beforeLeave(shop.scene.world(), "m3")).isNotNull();
         assertThat(DataCheck.beforeLeave(shop.pin().scene.world(), "m3")).isNull();
     }

@@ -238,10 +238,10 @@ class GateTest {
                         "no token",
                         Check.CONSENT,
                         ASKS,
-                        "refuse no-token",
+                        "refuse not-readmitted",
                         scene -> scene.fact(
                                 new Question.WayBack(null, List.of(), List.of()),
-                                Optional.of(new Plan.Refuse(Reason.NO_TOKEN, "")))),
+                                Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, "")))),
                 new Row(
                         "mode observe",
                         Check.OBSERVE,

@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.core.config.ManagersConfig.RejoinMode;
-import dev.holdfast.swarm.core.gate.TokenGrant;
+import dev.holdfast.swarm.core.gate.Admission;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The leader's side of a rejoin of host 3. */
 class OldEntriesTest {
-    private static final PeerRequest.Tokens ASKS = new PeerRequest.Tokens("cluster", "m3");
+    private static final PeerRequest.Readmit ASKS = new PeerRequest.Readmit("m3", "proof");
 
     private static Scene scene(MaintenanceMode mode, RejoinMode rejoin, String nodes) {
         return Nodes.scene(mode, 3, rejoin)
@@ -42,38 +42,34 @@ class OldEntriesTest {
         return Nodes.words(scene.plan(Rules.OLD_ENTRIES));
     }
 
-    private static String ask(Scene scene, String agent, PeerRequest.Tokens request) {
-        return switch (TokenGrant.of(
-                scene.tell(new Observation.Requested(agent, request)).round().world(), agent, request)) {
-            case TokenGrant.Granted granted -> granted.asManager() ? "manager" : "worker";
-            case TokenGrant.Refused refused -> refused.reason().label();
+    private static String ask(Scene scene, String agent, PeerRequest.Readmit request) {
+        return switch (Admission.of(
+                scene.tell(new Observation.Requested(agent, request)).round().world(), request.formerNodeId())) {
+            case Admission.Granted granted -> granted.asManager() ? "manager" : "worker";
+            case Admission.Refused refused -> refused.reason().label();
         };
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            L1 M2 O3,       a3,       cluster, m3, manager
-            L1 M2 g3 M4 M5, a3,       cluster, m3, manager
-            L1 M2 w3,       a3,       cluster, m3, worker
-            L1 M2 M3,       a3,       cluster, m3, no-token
-            L1 M2 g3,       a3,       cluster, m2, no-token
-            L1 M2 g3,       a3,       cluster, m9, no-token
-            L1 M2 g3,       a3,       cluster, '', no-token
-            L1 M2 g3,       a3,       other,   m3, no-token
-            L1 M2 g3,       stranger, cluster, m3, no-token
-            L1 M2 g3,       a2,       cluster, m3, no-token
+            L1 M2 O3,       m3, manager
+            L1 M2 g3 M4 M5, m3, manager
+            L1 M2 w3,       m3, worker
+            L1 M2 M3,       m3, not-readmitted
+            L1 M2 g3,       m2, not-readmitted
+            L1 M2 g3,       m9, not-readmitted
+            L1 M2 g3,       '', not-readmitted
             """)
-    void theTokenIsForAManagerThatDroppedOutAndForNobodyElse(
-            String nodes, String agent, String cluster, String node, String answer) {
+    void admitsOnlyANodeThatDroppedOut(String nodes, String node, String answer) {
         Scene scene = scene(nodes);
-        assertThat(ask(scene, agent, new PeerRequest.Tokens(cluster, node))).isEqualTo(answer);
+        assertThat(ask(scene, "a3", new PeerRequest.Readmit(node, "proof"))).isEqualTo(answer);
         assertThat(plan(scene)).isEqualTo("nothing-to-do as-it-should-be");
     }
 
     @Test
-    void anOldLookGivesNoTokenAndARemovedNodeKeepsItsRole() {
-        assertThat(TokenGrant.of(scene("L1 o3").tick(Duration.ofMinutes(1)).world(), "a3", ASKS))
-                .isInstanceOf(TokenGrant.Refused.class);
+    void anOldLookAdmitsNobodyAndARemovedNodeKeepsItsRole() {
+        assertThat(Admission.of(scene("L1 o3").tick(Duration.ofMinutes(1)).world(), "m3"))
+                .isInstanceOf(Admission.Refused.class);
         assertThat(ask(scene("L1 o3").leader(Nodes.of("L1")).restart(), "a3", ASKS))
                 .isEqualTo("manager");
         assertThat(ask(
@@ -125,7 +121,7 @@ class OldEntriesTest {
     @Test
     void aNodeWhoseIdAServiceNeedsDoesNotLeaveWhileItRuns() {
         Scene scene = Nodes.runs(scene("L1 O3"), "m3", false, "node.id == m3");
-        assertThat(ask(scene, "a3", ASKS)).isEqualTo("no-token");
+        assertThat(ask(scene, "a3", ASKS)).isEqualTo("not-readmitted");
         assertThat(ask(scene.leader(Nodes.of("L1 o3")), "a3", ASKS)).isEqualTo("manager");
     }
 

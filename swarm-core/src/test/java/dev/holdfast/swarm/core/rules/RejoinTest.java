@@ -17,6 +17,7 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.ManagersConfig.RejoinMode;
+import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus.Kind;
@@ -331,12 +332,24 @@ class RejoinTest {
     @Test
     void withoutTheTokenNobodyLeavesAndItsOwnDemotionCostsNoSecondGrace() {
         given(SwarmState.BROKEN, Kind.UNREACHABLE, 0, 0);
-        wayBack = Optional.of(new Plan.Refuse(Reason.NO_TOKEN, ""));
-        assertThat(after(200)).isEqualTo("refuse no-token");
+        wayBack = Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, ""));
+        assertThat(after(200)).isEqualTo("refuse not-readmitted");
         wayBack = Optional.empty();
         says("a2", Kind.LIMBO, false);
         scene.engine(SwarmState.WORKER);
         assertThat(after(1)).isEqualTo("leave limbo");
+    }
+
+    @Test
+    void aRotatedJoinTokenBecomesAFindingWithTheCommands() {
+        given(SwarmState.BROKEN, Kind.UNREACHABLE, 0, 0);
+        wayBack = Optional.of(new Plan.Refuse(Reason.JOIN_TOKEN_ROTATED, ""));
+        assertThat(after(200)).isEqualTo("refuse join-token-rotated");
+        assertThat(Findings.of(scene.round(), "a1"))
+                .filteredOn(finding -> finding.text().contains("rotated"))
+                .singleElement()
+                .asString()
+                .contains("docker swarm join-token manager");
     }
 
     @Test

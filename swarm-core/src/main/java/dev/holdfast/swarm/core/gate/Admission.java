@@ -5,7 +5,6 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.PeerReply;
-import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.OldEntries;
@@ -15,20 +14,19 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 
-/** Whether another agent gets a join token. It decides without the token, which is never part of the world. */
-public sealed interface TokenGrant {
+/** Whether a manager that has dropped out may leave and join again now. */
+public sealed interface Admission {
     /**
-     * It gets one.
+     * It may join.
      *
      * @param asManager false if its node was demoted while it was away
      * @param managers where to join, the leader first
      */
-    record Granted(boolean asManager, List<Endpoint> managers) implements TokenGrant {}
+    record Granted(boolean asManager, List<Endpoint> managers) implements Admission {}
 
-    /** It gets none. {@link Reason#CHANGE_UNDER_WAY} means: not yet. */
-    record Refused(Reason reason, String detail) implements TokenGrant {}
+    /** It may not. {@link Reason#CHANGE_UNDER_WAY} means: not yet. */
+    record Refused(Reason reason, String detail) implements Admission {}
 
     /** {@return whether this agent can tell others what a leader says} */
     static boolean speaksForLeader(World world) {
@@ -36,14 +34,12 @@ public sealed interface TokenGrant {
                 && world.engine().withLeader().map(SwarmSnapshot::cluster).isPresent();
     }
 
-    static TokenGrant of(World world, String agent, PeerRequest.Tokens request) {
+    static Admission of(World world, String nodeId) {
         if (!speaksForLeader(world)) {
             return new Refused(Reason.NO_LEADER, "");
         }
-        String nodeId = request.formerNodeId();
-        Optional<String> notEntitled = Readmission.whyNotEntitled(world, agent, request);
-        if (notEntitled.isPresent() || !Readmission.mayReturn(world, nodeId)) {
-            return new Refused(Reason.NO_TOKEN, notEntitled.orElse("that node has not dropped out"));
+        if (!Readmission.mayReturn(world, nodeId)) {
+            return new Refused(Reason.NOT_READMITTED, "that node has not dropped out");
         }
         Plan harm = OldEntries.harmOfLeaving(world, nodeId);
         if (harm != null) {

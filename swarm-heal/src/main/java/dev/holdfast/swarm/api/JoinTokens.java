@@ -1,0 +1,65 @@
+package dev.holdfast.swarm.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.List;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * The join tokens of a Swarm, one for each role. They never leave the host. Agents show each other that they have the manager token with
+ * an HMAC, which a worker can neither compute nor use to join.
+ */
+public record JoinTokens(Secret worker, Secret manager) {
+    private static final String ALGORITHM = "HmacSHA256";
+
+    /** {@return the token for that role} */
+    public Secret forRole(boolean asManager) {
+        return asManager ? manager : worker;
+    }
+
+    /** {@return a request to readmit the host of that node} */
+    public PeerRequest.Readmit request(String nodeId) {
+        return new PeerRequest.Readmit(nodeId, hmac("readmit " + nodeId));
+    }
+
+    /** {@return the positive reply to such a request} */
+    public PeerReply.Admitted admit(String nodeId, boolean asManager, List<Endpoint> managers) {
+        return new PeerReply.Admitted(
+                asManager,
+                managers,
+                hmac("admitted " + nodeId + " " + managers + " "
+                        + forRole(asManager).reveal()));
+    }
+
+    /** {@return whether the request was made with the same manager token} */
+    public boolean verifies(PeerRequest.Readmit request) {
+        return isEqual(request(request.formerNodeId()).proof(), request.proof());
+    }
+
+    /** {@return whether the reply was made for that node, with the same tokens} */
+    public boolean verifies(String nodeId, PeerReply.Admitted reply) {
+        return isEqual(admit(nodeId, reply.asManager(), reply.managers()).proof(), reply.proof());
+    }
+
+    private static boolean isEqual(String expected, String actual) {
+        return MessageDigest.isEqual(expected.getBytes(UTF_8), actual.getBytes(UTF_8));
+    }
+
+    private String hmac(String message) {
+        try {
+            Mac mac = Mac.getInstance(ALGORITHM);
+            mac.init(new SecretKeySpec(manager.reveal().getBytes(UTF_8), ALGORITHM));
+            return HexFormat.of().formatHex(mac.doFinal(message.getBytes(UTF_8)));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every Java platform has " + ALGORITHM, e);
+        }
+    }
+}
