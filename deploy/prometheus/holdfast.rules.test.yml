@@ -347,14 +347,14 @@ tests:
           - exp_labels: {severity: warning, job: holdfast}
             exp_annotations:
               summary: "2 services of the Swarm have too few running tasks"
-              description: "holdfast test names them and says why."
+              description: "docker service ls names them, and docker service ps NAME says why."
       - alertname: HoldfastServicesNotReached
         eval_time: 9m
         exp_alerts:
           - exp_labels: {severity: critical, job: holdfast, instance: "b:9651"}
             exp_annotations:
               summary: "Clients of b:9651 do not reach services that run"
-              description: "holdfast test on that host names what does not answer."
+              description: "holdfast status on that host names what does not answer."
       - alertname: HoldfastServicesNotReached
         eval_time: 15m
         exp_alerts: []
@@ -412,11 +412,11 @@ tests:
           - exp_labels: {severity: warning, job: unlisted}
             exp_annotations:
               summary: "A node of the Swarm is down, or the services can't be checked"
-              description: "holdfast test says which."
+              description: "holdfast status says which."
           - exp_labels: {severity: warning, job: unheard}
             exp_annotations:
               summary: "A node of the Swarm is down, or the services can't be checked"
-              description: "holdfast test says which."
+              description: "holdfast status says which."
 
   - name: an address without a ready container
     interval: 1m

@@ -180,7 +180,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} services of the Swarm have too few running tasks"
-          description: "holdfast test names them and says why."
+          description: "docker service ls names them, and docker service ps NAME says why."
 
       - alert: HoldfastServicesNotReached
         expr: max by (job, instance) (holdfast_swarm_service_faults) > 0
@@ -189,7 +189,7 @@ groups:
           severity: critical
         annotations:
           summary: "Clients of {{ $labels.instance }} do not reach services that run"
-          description: "holdfast test on that host names what does not answer."
+          description: "holdfast status on that host names what does not answer."
 
       # What the two rules above miss: a node that is down or that the leader never hears, or an engine that does not list its services.
       - alert: HoldfastServicesNotWhole
@@ -202,7 +202,7 @@ groups:
           severity: warning
         annotations:
           summary: "A node of the Swarm is down, or the services can't be checked"
-          description: "holdfast test says which."
+          description: "holdfast status says which."
 
       - alert: HoldfastSwarmSplit
         expr: max by (job) (holdfast_problem{code="two-leaders"}) > 0

@@ -166,7 +166,7 @@ public final class Dockerd implements AutoCloseable {
                         .out()
                         .strip());
                 Files.copy(busybox, root.resolve("bin/busybox"), StandardCopyOption.COPY_ATTRIBUTES);
-                // What agents run in containers to look names up.
+                // Tests run these tools in containers.
                 for (String name : List.of("sh", "nslookup", "ping", "nc")) {
                     Files.createSymbolicLink(root.resolve("bin").resolve(name), Path.of("busybox"));
                 }

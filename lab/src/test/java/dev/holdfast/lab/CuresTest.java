@@ -19,30 +19,6 @@ import org.junit.jupiter.api.Test;
 class CuresTest {
     static final Duration CURE = Duration.ofMinutes(4);
 
-    @Test
-    @Tag("soak")
-    void aNameThatMissesATaskIsFoundByTheTestAndTheAdviceHelps(Lab lab) throws Exception {
-        SwarmTrial.run("a name misses a task", lab, Setup.of(1).withWorkers(1).withClient(), trial -> {
-            Dockerd worker = trial.cluster().workers().getFirst();
-            awaitChecked(trial);
-            worker.docker(
-                    "network",
-                    "disconnect",
-                    "--force",
-                    "backend",
-                    containers(worker, "page").getFirst());
-            Await.until(
-                    "the advice",
-                    CURE,
-                    () -> trial.agent(trial.manager(1))
-                            .tryCommand("test")
-                            .out()
-                            .contains("docker service update --force page"));
-            trial.manager(1).docker("service", "update", "-d", "--no-resolve-image", "--force", "page");
-            Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
-        });
-    }
-
     /** The worker knew only the lost manager when it started, and looks for gossip nowhere else. */
     @Test
     @Tag("soak")
@@ -283,9 +259,7 @@ class CuresTest {
                             survivor.dockerSucceeds("exec", "proxy", "nslookup", "-type=a", "proxy.", "127.0.0.11");
                     String advice = "docker restart proxy";
                     assertThat(found.getAsBoolean()).isTrue();
-                    assertThat(agent.tryCommand("test").out())
-                            .contains("name api")
-                            .doesNotContain(advice);
+                    assertThat(agent.tryCommand("status").out()).doesNotContain(advice);
 
                     QuorumLoss.loseForGood(trial, List.of(trial.manager(1)));
 
@@ -294,12 +268,13 @@ class CuresTest {
                             CURE,
                             () -> agent.tryCommand("status").out().contains(advice));
                     assertThat(found.getAsBoolean()).isFalse();
-                    assertThat(agent.tryCommand("test").out()).contains(advice);
+
                     survivor.docker("restart", "--time=0", "proxy");
                     assertThat(found.getAsBoolean()).isTrue();
-                    assertThat(agent.tryCommand("test").out())
-                            .contains("name api")
-                            .doesNotContain(advice);
+                    Await.until(
+                            "the advice to end",
+                            CURE,
+                            () -> !agent.tryCommand("status").out().contains(advice));
                 });
     }
 

@@ -98,12 +98,18 @@ class HealingTest {
                 .isOne();
         assertThat(engineA.changingCalls()).isEqualTo(callsOfA);
         Await.untilEqual("a's services", RAFT, () -> Swarm.services(engineA), List.of("web"));
-        // From inside of a container on each host: both tasks are found by name and answer.
-        for (AgentProcess agent : List.of(agentA, agentB)) {
-            Await.until("an agent to find the services whole", Duration.ofMinutes(2), () -> {
-                Command.Output test = agent.tryCommand("test");
-                return test.ok() && test.out().contains("name web, asked in web: right");
-            });
+        // A container on each host finds both tasks by name and reaches them.
+        String reachesBoth = """
+        set -- $(nslookup -type=a web. | busybox awk '/^Name/ { found = 1 } found && /^Address/ { print $NF }')
+        [ $# = 2 ] && ping -c 1 -W 2 "$1" && ping -c 1 -W 2 "$2"
+        """;
+        for (Dockerd engine : List.of(engineA, engineB)) {
+            Await.until(
+                    "both tasks to answer",
+                    Duration.ofMinutes(2),
+                    () -> engine.docker("ps", "--quiet", "--filter", "name=web")
+                            .lines()
+                            .anyMatch(id -> engine.dockerSucceeds("exec", id, "sh", "-c", reachesBoth)));
         }
 
         // The host that was away tells what the other one did.

@@ -317,9 +317,8 @@ class SwarmMatrixSoakTest {
                             "a warning",
                             SwarmTrial.RAFT,
                             () -> agent.tryCommand("status").out().contains("[port-not-at-vip]"));
-                    assertThat(agent.tryCommand("test").out())
-                            .contains("port 8088 of shop answers only on w1")
-                            .doesNotContain("The services are whole");
+                    assertThat(agent.tryCommand("status", "--json").out())
+                            .contains("port 8088 of shop answers only on w1");
                     master.docker("service", "scale", "--detach", "shop=2");
                     Await.until(
                             "no warning",

@@ -88,7 +88,6 @@ public final class Cli {
         commands.put("doctor", new DoctorCommand(output));
         commands.put("status", new StatusCommand(output));
         commands.put("history", new HistoryCommand(output));
-        commands.put("test", new TestCommand(output));
         commands.put("whatif", new WhatIfCommand(output));
         commands.put("handover", new HandoverCommand(output));
         commands.put("dropped", new DroppedCommand(output));

@@ -104,7 +104,7 @@ record HealNowCommand(Output output) implements Subcommand {
             case SUCCESS ->
                 outcome.networkWorks()
                         ? "healed, this host leads the Swarm (" + outcome.detail()
-                                + "). The services restart now; holdfast test shows when they are whole"
+                                + "). The services restart now; docker service ls shows when they run"
                         : "this host leads the Swarm, but its overlay network is dead: restart Docker ("
                                 + outcome.detail() + ")";
             case FAILURE -> "the force did not help (" + outcome.detail() + ")";

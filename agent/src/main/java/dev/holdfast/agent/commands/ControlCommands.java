@@ -81,10 +81,6 @@ public final class ControlCommands {
                         views.history(),
                         views.all().map(ClusterReport::problems).orElse(List.of())));
         commands.put("status-all", _ -> required(views.all()));
-        commands.put(
-                "test",
-                _ -> TestCommandHandler.run(
-                        () -> required(views.all()), swarm.healer().orElse(null)));
         commands.put("probe", _ -> probes.measure(required(views.all()), peers.peers()));
         commands.put(
                 "whatif",

@@ -92,8 +92,7 @@ class PeerCodecTest {
                 new PeerRequest.Standing("node"),
                 new PeerRequest.Readmit("node", "proof"),
                 new PeerRequest.Inventory(),
-                new PeerRequest.TasksEnd(List.of("t")),
-                new PeerRequest.CheckServices());
+                new PeerRequest.TasksEnd(List.of("t")));
     }
 
     static Stream<PeerReply> replies() {

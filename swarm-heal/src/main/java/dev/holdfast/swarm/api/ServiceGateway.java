@@ -66,13 +66,6 @@ public interface ServiceGateway {
     @Changes
     ApiReply<String> start(String containerId);
 
-    /**
-     * Runs a shell script inside a running container, with the tools of its image; {@return its output}
-     *
-     * @param arguments the script's arguments
-     */
-    ApiReply<String> runInside(String containerId, String script, List<String> arguments);
-
     /** Replaces every task of a service, following its update settings; only a manager with a leader can. */
     @Changes
     ApiReply<String> refresh(String serviceId);

@@ -44,8 +44,6 @@ record DockerApi(EngineClient client, Duration timeout) {
     /** The engine keeps five ended tasks for each one that runs. */
     static final int MAX_ELEMENTS = 50_000;
 
-    private static final int MAX_OUTPUT_BYTES = 16 << 10;
-
     /** Reads one object. The type is {@link JsonNode} where docker-java's model lacks the fields. */
     <M> ApiReply<M> get(String path, Class<M> type) {
         return read("GET", path, null, type);
@@ -105,17 +103,6 @@ record DockerApi(EngineClient client, Duration timeout) {
                 EngineJson.JSON.getFactory(),
                 new InputStreamReader(answer, StandardCharsets.UTF_8),
                 type != Verbatim.class);
-    }
-
-    /** Sends JSON; {@return the output of a command, unless it is long} */
-    ApiReply<String> postForText(String path, JsonNode body) {
-        return client.send("POST", path, body, timeout, answer -> {
-            byte[] output = answer.readNBytes(MAX_OUTPUT_BYTES);
-            if (answer.read() >= 0) {
-                throw new StreamConstraintsException("more than " + MAX_OUTPUT_BYTES + " bytes of output");
-            }
-            return new String(output, StandardCharsets.UTF_8);
-        });
     }
 
     /**

@@ -31,7 +31,6 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import dev.holdfast.swarm.docker.EngineJson.EngineTask;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -47,19 +46,10 @@ import org.jspecify.annotations.Nullable;
 /** Services, tasks and their containers from the engine's HTTP API. */
 public final class DockerServiceGateway implements ServiceGateway {
 
-    /** Longer than a failing DNS look-up. */
-    private static final Duration EXEC_TIMEOUT = Duration.ofSeconds(20);
-
-    /** Free memory needed to start a command in a container, in bytes. */
-    private static final long EXEC_MEMORY_BYTES = 32L << 20;
-
-    private static final long EXEC_PROCESSES = 16;
-
     /** Leaves out ended tasks. The engine keeps five of them for each running task. */
     private static final String ONLY_WANTED_TASKS = filter(Map.of("desired-state", List.of("ready", "running")));
 
     private final DockerApi api;
-    private final DockerApi execApi;
     /** Set when the task history is too large to read. Then only wanted tasks are read. */
     private volatile boolean historyIsLong;
 
@@ -72,7 +62,6 @@ public final class DockerServiceGateway implements ServiceGateway {
                 ? Path.of("/etc/docker/daemon.json")
                 : null;
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
-        this.execApi = new DockerApi(client, EXEC_TIMEOUT);
     }
 
     @Override
@@ -198,46 +187,6 @@ public final class DockerServiceGateway implements ServiceGateway {
             }
         }
         return addresses;
-    }
-
-    @Override
-    public ApiReply<String> runInside(String containerId, String script, List<String> arguments) {
-        if (!(api.get("/containers/" + containerId + "/stats?stream=false&one-shot=true", JsonNode.class)
-                                .map(DockerServiceGateway::hasRoom)
-                        instanceof ApiReply.Ok<Boolean>(Boolean room))
-                || !room) {
-            return new ApiReply.NotAsked<>();
-        }
-        ObjectNode body =
-                EngineJson.JSON.createObjectNode().put("AttachStdout", true).put("Tty", true);
-        ArrayNode command = body.putArray("Cmd").add("sh").add("-c").add(script).add("sh");
-        arguments.forEach(command::add);
-        return execApi.post("/containers/" + containerId + "/exec", body).map(created -> text(created, "Id"))
-                        instanceof ApiReply.Ok<String>(String id)
-                ? execApi.postForText(
-                        "/exec/" + id + "/start",
-                        EngineJson.JSON.createObjectNode().put("Tty", true))
-                : new ApiReply.NotAsked<>();
-    }
-
-    /**
-     * {@return whether a container can run one more command within its limits} A check must not cause an out-of-memory
-     * kill.
-     */
-    static boolean hasRoom(JsonNode stats) {
-        JsonNode memory = stats.path("memory_stats");
-        JsonNode cache = memory.path("stats");
-        long used = memory.path("usage").asLong()
-                - cache.path("total_inactive_file")
-                        .asLong(cache.path("inactive_file").asLong());
-        JsonNode processes = stats.path("pids_stats");
-        return isFree(memory.path("limit"), used, EXEC_MEMORY_BYTES)
-                && isFree(processes.path("limit"), processes.path("current").asLong(), EXEC_PROCESSES);
-    }
-
-    /** A limit that is missing, 0 or too large for a long means unlimited. */
-    private static boolean isFree(JsonNode limit, long used, long needed) {
-        return !limit.canConvertToLong() || limit.asLong() == 0 || limit.asLong() - used >= needed;
     }
 
     @Override

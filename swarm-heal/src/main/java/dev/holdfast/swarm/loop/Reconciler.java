@@ -201,7 +201,7 @@ public final class Reconciler {
             }
             case PeerRequest.Heal _ -> orders.askedToHeal(from);
 
-            case PeerRequest.CheckServices _, PeerRequest.TasksEnd _ -> {
+            case PeerRequest.TasksEnd _ -> {
                 tell(new Observation.Requested(from, request));
                 yield new PeerReply.Done("");
             }

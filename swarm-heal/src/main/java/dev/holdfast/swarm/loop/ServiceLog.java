@@ -87,7 +87,7 @@ final class ServiceLog {
                         + (restarted
                                 ? ""
                                 : "; restart Docker on this host when the other managers are back: until then, a disk error makes it force again by itself."
-                                        + " That stops this host's tasks once more: run holdfast handover before it, and holdfast test after it"));
+                                        + " That stops this host's tasks once more: run holdfast handover before it, and docker service ls after it"));
     }
 
     private void tellWhole(ServiceHealth health, World world) {

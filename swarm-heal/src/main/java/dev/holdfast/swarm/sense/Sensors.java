@@ -13,7 +13,6 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.services.CheckSchedule;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Observation;
@@ -74,8 +73,7 @@ public final class Sensors {
             // After a force.
             case Question.Listens _ -> listens(world.engine().snapshot());
             case Question.Networks _ -> withLeader(world).then(this::overlay);
-            case Question.Clients(boolean thorough) ->
-                withLeader(world).then(seen -> clients(seen, thorough || CheckSchedule.looksInside(world)));
+            case Question.Clients _ -> withLeader(world).then(this::clients);
             case Question.Standalone _ -> ports.services().standalone();
             case Question.RestartHarms _ -> ports.services().restartHarms();
             case Question.LogEnd _ -> ports.swarm().lastIndex();
@@ -140,9 +138,9 @@ public final class Sensors {
     }
 
     /** Lists the tasks anew, because one that has moved would look like a fault. */
-    private ApiReply<List<CheckResult>> clients(SwarmSnapshot seen, boolean inside) {
+    private ApiReply<List<CheckResult>> clients(SwarmSnapshot seen) {
         ClientSensor client = new ClientSensor(ports.services(), ports.managers(), ports.threads());
-        return workload(ports.services()).map(all -> client.check(seen, all, inside));
+        return workload(ports.services()).map(all -> client.check(seen, all));
     }
 
     private Set<String> livingNodes(TaskMap map) {

@@ -131,21 +131,6 @@ class DockerServiceGatewayTest {
                 .isEqualTo(kept.replace("HINT", "see docker service ps --no-trunc"));
     }
 
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            {}                                                                                                | true
-            {"memory_stats":{"usage":60000000,"limit":67108864,"stats":{}}}                                   | false
-            {"memory_stats":{"usage":60000000,"limit":67108864,"stats":{"inactive_file":50000000}}}           | true
-            {"memory_stats":{"usage":60000000,"limit":67108864,"stats":{"total_inactive_file":50000000}}}     | true
-            {"memory_stats":{"usage":60000000,"limit":8000000000,"stats":{}}}                                 | true
-            {"pids_stats":{"current":50,"limit":60}}                                                          | false
-            {"pids_stats":{"current":5,"limit":60}}                                                           | true
-            {"pids_stats":{"current":5000,"limit":18446744073709551615}}                                      | true
-            """)
-    void aContainerIsAskedOnlyWithinItsLimits(String stats, boolean room) throws Exception {
-        assertThat(DockerServiceGateway.hasRoom(EngineJson.JSON.readTree(stats)))
-                .isEqualTo(room);
-    }
 
     /** As Docker 20.10.24 listed them after a force. */
     @Test

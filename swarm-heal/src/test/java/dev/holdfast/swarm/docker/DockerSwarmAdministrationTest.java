@@ -190,7 +190,7 @@ class DockerSwarmAdministrationTest {
                         URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())),
                 DockerApi.READ_TIMEOUT);
         api.command("POST", "/containers/c1/start", null);
-        api.postForText("/exec/e1/start", EngineJson.JSON.createObjectNode());
+        api.command("POST", "/containers/c1/update", EngineJson.JSON.createObjectNode());
         assertThat(chunked).containsExactly(false, true);
     }
 

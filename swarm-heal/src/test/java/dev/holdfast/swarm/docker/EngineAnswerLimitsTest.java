@@ -165,18 +165,6 @@ class EngineAnswerLimitsTest {
                 .doesNotContain("secret");
     }
 
-    @Test
-    void outputWithoutAnEndIsRefused() {
-        server.createContext("/", exchange -> {
-            exchange.sendResponseHeaders(200, 0);
-            for (int i = 0; i < 1_000_000; i++) {
-                exchange.getResponseBody().write(new byte[8192]);
-            }
-        });
-        assertThat(api.postForText("/exec/e1/start", EngineJson.JSON.createObjectNode())
-                        .text())
-                .contains("too large");
-    }
 
     @Test
     void callsThatHangHoldUpNoOtherAndLeaveNoConnection(@TempDir Path folder) throws IOException {

@@ -74,8 +74,7 @@ class PortCheckTest {
                                         false,
                                         SwarmService.Template.of(List.of()))),
                                 List.of(task, task),
-                                true),
-                        false);
+                                true));
     }
 
     private static Stream<String> faults(ManagerProbe probe, int... ports) {

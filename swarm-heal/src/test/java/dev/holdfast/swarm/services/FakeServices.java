@@ -30,11 +30,6 @@ public class FakeServices implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<String> runInside(String containerId, String script, List<String> words) {
-        return new ApiReply.NotAsked<>();
-    }
-
-    @Override
     public ApiReply<String> refresh(String serviceId) {
         return new ApiReply.NotAsked<>();
     }

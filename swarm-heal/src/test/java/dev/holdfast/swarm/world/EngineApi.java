@@ -386,11 +386,6 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
         return List.of();
     }
 
-    @Override
-    public ApiReply<String> runInside(String containerId, String script, List<String> arguments) {
-        return new ApiReply.NotAsked<>();
-    }
-
     // ---- members
 
     @Override

@@ -32,11 +32,7 @@ public record CheckResult(Kind kind, String service, String nodeId, State state,
         /** Whether a published port answers on a node that should serve it. */
         PORT,
         /** Whether a local container is not paused, and is on its networks. */
-        CONTAINER,
-        /** Whether a service name resolves to exactly the running tasks. */
-        NAME,
-        /** Whether a local container reaches the tasks' own addresses. */
-        ADDRESS
+        CONTAINER
     }
 
     /** How it ended. */
@@ -78,10 +74,5 @@ public record CheckResult(Kind kind, String service, String nodeId, State state,
     /** {@return whether it is about the way to the tasks, which Swarm does not mend} */
     public boolean concernsReach() {
         return !countsTasks() && kind != Kind.NODE && kind != Kind.LIST;
-    }
-
-    /** {@return whether a container has told it} A container can say anything, so this is only shown. */
-    public boolean comesFromInside() {
-        return kind == Kind.NAME || kind == Kind.ADDRESS;
     }
 }

@@ -54,7 +54,7 @@ public final class ForceFindings {
                     force.host(),
                     sentence(force.text()),
                     List.of(
-                            "Check the services: holdfast test",
+                            "Check the services: docker service ls",
                             "If a script did it, remove that script. By hand, use: holdfast heal now")));
         }
         return found;
@@ -84,7 +84,7 @@ public final class ForceFindings {
                                 "sudo holdfast handover   # if this host holds the address",
                                 "sudo systemctl restart docker   # stops this host's tasks once more",
                                 "sudo holdfast reload   # it may have the address again",
-                                "sudo holdfast test")));
+                                "docker service ls")));
     }
 
     private static String remedy(Reason obstacle) {

@@ -39,8 +39,8 @@ public final class ServiceFindings {
                 .forEach(fault -> texts.computeIfAbsent(key(fault, seen), _ -> new ArrayList<>())
                         .add(fault.text()));
         List<Finding> findings = new ArrayList<>();
-        texts.forEach((key, all) -> findings.add(
-                new Finding(key.code(), key.subject(), Excerpt.join("; ", all), List.of("sudo holdfast test"))));
+        texts.forEach((key, all) ->
+                findings.add(new Finding(key.code(), key.subject(), Excerpt.join("; ", all), List.of(remedy(key)))));
         List<String> elsewhere = world.value(new Question.Services())
                 .filter(_ -> holdsAllAddresses(world))
                 .map(all -> portsElsewhere(seen, all))
@@ -59,6 +59,18 @@ public final class ServiceFindings {
         return List.copyOf(findings);
     }
 
+    private static String remedy(Key key) {
+        return switch (key.code()) {
+            case SERVICES_NOT_WHOLE ->
+                key.subject().equals(Finding.SWARM)
+                        ? "docker service ls"
+                        : "docker service ps --no-trunc " + key.subject();
+            // The subject may also be a container that belongs to no service.
+            case SERVICE_UNREACHED -> "docker ps --all --filter name=" + key.subject();
+            default -> "docker node ls   # on a manager";
+        };
+    }
+
     private static Key key(CheckResult fault, SwarmSnapshot seen) {
         if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
             return new Key(Code.SERVICES_UNKNOWN, Finding.SWARM);
@@ -69,7 +81,7 @@ public final class ServiceFindings {
             case NODE -> new Key(Code.NODE_DOWN, host);
             case TASKS, PORT_WITHOUT_TASK -> new Key(Code.SERVICES_NOT_WHOLE, fault.service());
             case NETWORK, OWN_GOSSIP, LOAD_BALANCER, GOSSIP, OVERLAY -> new Key(Code.NETWORK_BROKEN, host);
-            case PORT, CONTAINER, NAME, ADDRESS -> new Key(Code.SERVICE_UNREACHED, fault.service());
+            case PORT, CONTAINER -> new Key(Code.SERVICE_UNREACHED, fault.service());
         };
     }
 

@@ -54,9 +54,6 @@ public sealed interface PeerRequest {
     /** An operator gives up what a force has dropped: answered with {@link PeerReply.Done}. */
     record Dismiss() implements PeerRequest {}
 
-    /** Asks to check the services now. Answered with {@link PeerReply.Done} at once; the result appears in the status. */
-    record CheckServices() implements PeerRequest {}
-
     /**
      * Asks the agent with the newer copy to heal as if it were MASTER, for 15 s. Answered with {@link PeerReply.Done}.
      */

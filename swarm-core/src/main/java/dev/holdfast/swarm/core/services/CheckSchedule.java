@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.services;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Question;
@@ -12,23 +11,21 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** When the services are checked as a client meets them: after a change, until they pass, on request, and otherwise seldom. */
+/** When the services are checked as a client meets them: after a change, until they pass, and otherwise seldom. */
 public final class CheckSchedule {
 
     /** One round of checks. */
     public static final List<Question<?>> QUESTIONS =
-            List.of(new Question.Networks(), new Question.LivingNodes(), Question.Clients.ROUTINE);
+            List.of(new Question.Networks(), new Question.LivingNodes(), new Question.Clients());
 
     /** Time for a change to reach all engines. */
     private static final Duration SETTLE = Duration.ofSeconds(15);
 
     private static final Duration MAX_RECHECK = Duration.ofMinutes(1);
-    private static final Duration BETWEEN_REQUESTS = Duration.ofSeconds(5);
+    private static final Duration SOON = Duration.ofSeconds(5);
 
     /** A short partition can go unnoticed and still break names and networks. */
     private static final Duration ROUTINE = Duration.ofMinutes(10);
-
-    private static final Duration AFTER_FORCE = Duration.ofMinutes(3);
 
     private CheckSchedule() {}
 
@@ -39,48 +36,30 @@ public final class CheckSchedule {
         }
         List<Need> needs = new ArrayList<>();
         needs.add(new Need(
-                new Question.Listens(),
-                world.answer(new Question.Listens()).orElse(false) ? SETTLE : BETWEEN_REQUESTS));
-        if (seen != null && isRequested(new Question.Services(), world)) {
-            needs.add(new Need(new Question.Services(), Duration.ofSeconds(1)));
-        }
+                new Question.Listens(), world.answer(new Question.Listens()).orElse(false) ? SETTLE : SOON));
         Duration calm = world.now().since(world.timers().calm().nodes().since());
         // The answers from before a change of the nodes are dropped meanwhile.
         if (seen != null && calm.compareTo(SETTLE) >= 0) {
             Duration regular = hasFault(world, seen)
                     ? Duration.ofSeconds(Math.clamp(calm.toSeconds() / 4, SETTLE.toSeconds(), MAX_RECHECK.toSeconds()))
                     : ROUTINE;
-            QUESTIONS.forEach(
-                    question -> needs.add(new Need(question, isWanted(question, world) ? BETWEEN_REQUESTS : regular)));
+            QUESTIONS.forEach(question -> needs.add(new Need(question, isWanted(question, world) ? SOON : regular)));
         }
         return List.copyOf(needs);
-    }
-
-    /** {@return whether this round enters containers} It does only on request, and right after this agent's force. */
-    public static boolean looksInside(World world) {
-        return followsForce(world) || isRequested(Question.Clients.ROUTINE, world);
     }
 
     private static boolean hasFault(World world, SwarmSnapshot seen) {
         return world.value(new Question.Networks()).isEmpty()
                 || !NetworkCheck.of(world, seen).stream().allMatch(CheckResult::good)
-                || world.value(Question.Clients.ROUTINE)
-                        .map(all -> all.stream()
-                                .anyMatch(check -> !check.good() && (!check.comesFromInside() || followsForce(world))))
+                || world.value(new Question.Clients())
+                        .map(all -> all.stream().anyMatch(check -> !check.good()))
                         .orElse(true);
     }
 
     /** Clients must also reach a service that has just come. */
     private static boolean isWanted(Question<?> question, World world) {
         Moment settled = world.timers().calm().serving().since().plus(SETTLE);
-        return isRequested(question, world) || (!world.now().isBefore(settled) && isOlder(question, settled, world));
-    }
-
-    private static boolean isRequested(Question<?> question, World world) {
-        return !world.role().requests().isEmpty()
-                && world.role().requests().stream()
-                        .anyMatch(request -> request.value().request() instanceof PeerRequest.CheckServices
-                                && isOlder(question, request.seen(), world));
+        return !world.now().isBefore(settled) && isOlder(question, settled, world);
     }
 
     private static boolean isOlder(Question<?> question, Moment then, World world) {
@@ -88,11 +67,5 @@ public final class CheckSchedule {
                 .to(question)
                 .map(answer -> answer.asked().isBefore(then))
                 .orElse(true);
-    }
-
-    private static boolean followsForce(World world) {
-        return Aftermath.of(world)
-                .filter(after -> after.lastStep().ended().isWithin(AFTER_FORCE, world.now()))
-                .isPresent();
     }
 }

@@ -102,10 +102,10 @@ public record ServiceHealth(
                 .map(SwarmService::name)
                 .collect(Collectors.toSet());
         // The list of services is newer than the last round of checks.
-        world.value(Question.Clients.ROUTINE).orElse(List.of()).stream()
+        world.value(new Question.Clients()).orElse(List.of()).stream()
                 .filter(check -> check.kind() != Kind.PORT || check.good() || wanted.contains(check.service()))
                 .forEach(checks::add);
-        if (lastRound(world).isEmpty() || world.value(Question.Clients.ROUTINE).isEmpty()) {
+        if (lastRound(world).isEmpty() || world.value(new Question.Clients()).isEmpty()) {
             String text = "not checked yet: ports and networks, since the last change";
             checks.add(new CheckResult(Kind.PORT, "", "", State.NOT_CHECKED, text));
         }

@@ -118,14 +118,8 @@ public sealed interface Question<T> {
     /** This engine's part of the overlay networks. Needs a leader. */
     record Networks() implements Question<ApiReply<Overlay>> {}
 
-    /**
-     * What clients on this host get from the services. Needs a leader, and takes up to half a minute.
-     *
-     * @param thorough whether to enter containers in any case
-     */
-    record Clients(boolean thorough) implements Question<ApiReply<List<CheckResult>>> {
-        public static final Clients ROUTINE = new Clients(false);
-    }
+    /** What clients on this host get from the services. Needs a leader, and takes up to half a minute. */
+    record Clients() implements Question<ApiReply<List<CheckResult>>> {}
 
     /** The containers outside of services, running or not. */
     record Standalone() implements Question<ApiReply<List<StandaloneContainer>>> {}

@@ -75,8 +75,8 @@ class RestartEngineTest {
                         SwarmService.Template.of(List.of()));
             case "clients" ->
                 scene.fact(
-                        Question.Clients.ROUTINE,
-                        new ApiReply.Ok<>(Stream.of("NAME", "ADDRESS", "CONTAINER", "PORT")
+                        new Question.Clients(),
+                        new ApiReply.Ok<>(Stream.of("CONTAINER", "PORT")
                                 .map(kind -> CheckResult.ofService(CheckResult.Kind.valueOf(kind), "web", false, ""))
                                 .toList()));
             case "joined" -> host.managers(2, 2);
