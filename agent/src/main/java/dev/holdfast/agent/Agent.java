@@ -267,7 +267,7 @@ public final class Agent {
 
     private void applySwarmAndPeers(HoldfastConfig wanted) {
 
-        swarm.apply(wanted.swarm(), wanted.managers());
+        swarm.apply(wanted.swarm());
         peers.apply(wanted);
         if (!wanted.peers().isOn()) {
             LOG.info("{}. To change that: {}", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN.replace("\n", "; "));

@@ -12,7 +12,6 @@ import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -184,10 +183,8 @@ public final class HoconLoader {
         VrrpConfig vrrpConfig = reader.instances(vrrp);
         vrrp.finish();
 
-        HoconSection healSection = swarmSection.section("heal");
         SwarmReader swarmReader = new SwarmReader(report, environment);
-        ManagersConfig managers = swarmReader.managers(swarmSection, healSection);
-        SwarmConfig swarm = swarmReader.swarm(swarmSection, healSection, swarmWatched, reader.virtualAddresses());
+        SwarmConfig swarm = swarmReader.swarm(swarmSection, swarmWatched, reader.virtualAddresses());
         PeersConfig peers =
                 new PeersReader(report, secretFiles).read(holdfast.section("peers"), reader.virtualAddresses());
         AlertsConfig alerts = AlertsReader.read(holdfast.secretSection("alerts"), writers, report);
@@ -202,7 +199,7 @@ public final class HoconLoader {
         if (vrrpConfig.instances().isEmpty()) {
             report.warn(WarningReason.NO_INSTANCES, vrrp.path("instances"), "no virtual router is configured");
         }
-        return new HoldfastConfig(node, logFormat, httpConfig, vrrpConfig, swarm, managers, peers, alerts);
+        return new HoldfastConfig(node, logFormat, httpConfig, vrrpConfig, swarm, peers, alerts);
     }
 
     private static String node(String text) {

@@ -3,7 +3,6 @@ package dev.holdfast.agent.config;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.gate.Gate;
 import java.net.InetSocketAddress;
@@ -17,7 +16,6 @@ import java.util.List;
  * @param http the read-only HTTP interface
  * @param vrrp the virtual routers and the scripts they track
  * @param swarm how the agent monitors and heals Docker Swarm
- * @param managers how the agent maintains the Swarm's managers
  * @param peers the channel between the agents
  * @param alerts where messages for people go
  */
@@ -27,7 +25,6 @@ public record HoldfastConfig(
         HttpConfig http,
         VrrpConfig vrrp,
         SwarmConfig swarm,
-        ManagersConfig managers,
         PeersConfig peers,
         AlertsConfig alerts) {
 

@@ -4,10 +4,8 @@ import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
-import dev.holdfast.swarm.core.config.ManagersConfig.MaintenanceMode;
-import dev.holdfast.swarm.core.config.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -22,9 +20,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Reads {@code swarm}: the Docker engine, healing and the managers. */
+/** Reads {@code swarm}: the Docker engine and healing. */
 final class SwarmReader {
-    private static final String TARGET = "1, 3, 5 or 7";
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration HOUR = Duration.ofHours(1);
 
@@ -36,24 +33,7 @@ final class SwarmReader {
         this.environment = environment;
     }
 
-    /** @param heal the section {@code swarm.heal}, of which {@code rejoin} is read here */
-    ManagersConfig managers(HoconSection swarm, HoconSection heal) {
-        ManagersConfig defaults = ManagersConfig.defaults();
-        HoconSection managers = swarm.section("managers");
-        int target = managers.integer("target", 1, 7, defaults.target());
-        if (target % 2 == 0) {
-            report.fault(FaultReason.OUT_OF_RANGE, managers.path("target"), Integer.toString(target), TARGET);
-            target = defaults.target();
-        }
-        MaintenanceMode mode = managers.choice("mode", List.of(MaintenanceMode.values()), defaults.mode());
-        Duration deadAfter = managers.duration("dead-after", ManagersConfig.MIN_DEAD_AFTER, DAY, defaults.deadAfter());
-        managers.finish();
-        RejoinMode rejoin = heal.choice("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
-        return new ManagersConfig(target, mode, deadAfter, rejoin);
-    }
-
-    /** Reads what {@link #managers} left, and finishes both sections. */
-    SwarmConfig swarm(HoconSection swarm, HoconSection healing, boolean enabled, Set<IpAddress> virtualAddresses) {
+    SwarmConfig swarm(HoconSection swarm, boolean enabled, Set<IpAddress> virtualAddresses) {
         Set<InetAddress> vips =
                 virtualAddresses.stream().map(IpAddress::toInetAddress).collect(Collectors.toSet());
         String hostForm = "unix:///PATH, the socket of this host's Docker";
@@ -69,7 +49,7 @@ final class SwarmReader {
                 .filter(vips::contains)
                 .ifPresent(address -> report.fault(
                         FaultReason.CONFLICT, swarm.path("advertise-address"), address.getHostAddress(), notVirtual));
-        HealConfig heal = heal(healing, vips, dockerHost.equals(SwarmConfig.DEFAULT_DOCKER_HOST));
+        HealConfig heal = heal(swarm.section("heal"), vips, dockerHost.equals(SwarmConfig.DEFAULT_DOCKER_HOST));
         swarm.finish();
         return new SwarmConfig(enabled, dockerHost, advertise.orElse(null), heal, vips);
     }
@@ -107,6 +87,7 @@ final class SwarmReader {
         List<String> restart = heal.isEmptyList("restart-engine")
                 ? List.of()
                 : heal.command("restart-engine").map(Command::argv).orElse(defaultRestart);
+        RejoinMode rejoin = heal.choice("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
         heal.finish();
         return new HealConfig(
                 policy,
@@ -116,7 +97,8 @@ final class SwarmReader {
                 max,
                 grace,
                 patience,
-                restart);
+                restart,
+                rejoin);
     }
 
     private URI dockerHostOfEnvironment(HoconSection swarm, String form) {

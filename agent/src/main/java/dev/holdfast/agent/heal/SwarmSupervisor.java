@@ -5,7 +5,6 @@ import dev.holdfast.agent.vrrp.ArpProbes;
 import dev.holdfast.agent.vrrp.MasterStateTracker;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -81,15 +80,15 @@ public final class SwarmSupervisor implements AutoCloseable {
     }
 
     /** Starts, reconfigures or stops the healer to match the configuration. */
-    public synchronized void apply(SwarmConfig wanted, ManagersConfig managers) {
+    public synchronized void apply(SwarmConfig wanted) {
         Running now = running;
         if (now != null && now.dockerHost().equals(wanted.dockerHost()) && wanted.enabled()) {
-            now.healer().loop().tell(new Observation.Configured(wanted, managers));
+            now.healer().loop().tell(new Observation.Configured(wanted));
             return;
         }
         close();
         if (wanted.enabled()) {
-            start(Settings.of(wanted, managers));
+            start(Settings.of(wanted));
         }
     }
 

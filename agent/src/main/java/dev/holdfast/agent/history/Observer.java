@@ -126,7 +126,6 @@ final class Observer {
             case Call.Reconnect _ -> "resets its connection to " + subject;
             case Call.Leave _ -> "leaves the Swarm";
             case Call.Join _ -> "joins the Swarm";
-            case Call.Promote _ -> "promotes " + node;
             case Call.Demote _ -> "demotes " + node;
             case Call.Remove _ -> "removes the node " + node;
             case Call.Pin pin -> "pins " + Call.Tie.text(pin.ties());

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.metrics;
 
 import dev.holdfast.agent.status.AgentStatus.Healing;
-import dev.holdfast.agent.status.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.data.Outage;
@@ -51,11 +50,6 @@ final class HealMeters extends SnapshotMeters<Healing> {
                 "holdfast.swarm.managers.reachable",
                 "Managers that the leader can reach",
                 heal -> one(quorum(heal).votes()));
-        gauge(
-                registry,
-                "holdfast.swarm.managers.wanted",
-                "Wanted number of managers; 0 if Holdfast does not maintain it",
-                heal -> one(SwarmReport.Maintenance.of(heal).wanted()));
         gauge(
                 registry,
                 "holdfast.swarm.heal.plan",

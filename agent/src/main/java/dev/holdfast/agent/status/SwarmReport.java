@@ -12,7 +12,6 @@ import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.force.Attempts;
@@ -200,18 +199,14 @@ public record SwarmReport(
         }
     }
 
-    /** All rules and actions besides the force. {@code wanted} is 0 unless the number of managers is kept. */
-    public record Maintenance(
-            ManagersConfig.MaintenanceMode mode, int wanted, List<Task> tasks, Map<String, Map<Result, Long>> repairs) {
+    /** All rules and actions besides the force. */
+    public record Maintenance(List<Task> tasks, Map<String, Map<Result, Long>> repairs) {
         public static Maintenance of(AgentStatus.Healing healing) {
             Round round = healing.round();
             Stream<Task> rules = Stream.of(Rules.values())
                     .filter(rule -> rule != Rules.FORCE)
                     .map(rule -> Task.of(rule, round.plan(rule)));
-            ManagersConfig config = round.world().settings().managers();
             return new Maintenance(
-                    config.mode(),
-                    config.mode() == ManagersConfig.MaintenanceMode.OFF ? 0 : config.target(),
                     rules.toList(),
                     Stream.of(Action.values())
                             .filter(action -> action != Action.FORCE)

@@ -19,7 +19,6 @@ import dev.holdfast.config.report.Position;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -174,7 +173,8 @@ class HoconLoaderTest {
                         Duration.ofMinutes(2),
                         Duration.ofMinutes(3),
                         Duration.ofMinutes(20),
-                        List.of("/usr/local/bin/restart-engine", "now")),
+                        List.of("/usr/local/bin/restart-engine", "now"),
+                        HealConfig.RejoinMode.AUTO),
                 Set.of(
                         InetAddress.ofLiteral("10.0.0.70"),
                         InetAddress.ofLiteral("10.0.0.71"),
@@ -189,15 +189,8 @@ class HoconLoaderTest {
         HttpConfig http =
                 new HttpConfig(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), List.of(), false);
         assertThat(loaded.config())
-                .isEqualTo(new HoldfastConfig(
-                        "cube01",
-                        LogSetup.Format.TEXT,
-                        http,
-                        vrrp,
-                        swarm,
-                        ManagersConfig.defaults(),
-                        peers,
-                        AlertsConfig.OFF));
+                .isEqualTo(
+                        new HoldfastConfig("cube01", LogSetup.Format.TEXT, http, vrrp, swarm, peers, AlertsConfig.OFF));
         assertThat(loaded.warnings()).isEmpty();
         assertThat(loaded.positions().of("holdfast.vrrp.instances.VI_1.priority"))
                 .isEqualTo(new Position(file.toString(), 13));
@@ -301,10 +294,6 @@ class HoconLoaderTest {
             swarm.heal.witnesses = [router]               | witnesses[0]     | router    | MALFORMED    | IP address
             swarm.heal.backoff.max = 2d                   | backoff.max      | 2d        | OUT_OF_RANGE | 1s..1h
             swarm.heal.boot-grace = 2h                    | boot-grace       | 2h        | OUT_OF_RANGE | 0s..1h
-            swarm.managers.target = 4                     | managers.target   | 4         | OUT_OF_RANGE | 1, 3, 5 or 7
-            swarm.managers.target = 9                     | managers.target   | 9         | OUT_OF_RANGE | 1..7
-            swarm.managers.mode = yes                     | managers.mode     | yes       | OUT_OF_RANGE | off, repair, observe, on
-            swarm.managers.dead-after = 59s               | dead-after        | 59s       | OUT_OF_RANGE | 60s..1d
             swarm.heal.rejoin = never                     | heal.rejoin       | never     | OUT_OF_RANGE | off, auto, force
             vrrp.scripts.a { command = "relative/x" }     | a.command        | relative/x | MALFORMED   | absolute path
             vrrp.scripts.a { command = [] }               | a.command        | ""        | MALFORMED    | absolute path

@@ -11,7 +11,6 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Engine;
@@ -87,8 +86,7 @@ public final class Reports {
         World world = World.start(
                 new Moment(0, Instant.EPOCH),
                 Settings.of(
-                        new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of()),
-                        ManagersConfig.defaults()),
+                        new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of())),
                 Memory.EMPTY);
         return polled(world, state, fault, seconds);
     }

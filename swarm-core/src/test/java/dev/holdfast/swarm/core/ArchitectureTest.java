@@ -10,7 +10,6 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
@@ -56,7 +55,7 @@ class ArchitectureTest {
     void onlyTheGateKnowsObserve() {
         noClasses()
                 .that()
-                .doNotBelongToAnyOf(Gate.class, HealMode.class, ManagersConfig.class)
+                .doNotBelongToAnyOf(Gate.class, HealMode.class)
                 .should()
                 .accessFieldWhere(DescribedPredicate.describe(
                         "it is OBSERVE", access -> access.getName().equals("OBSERVE")))

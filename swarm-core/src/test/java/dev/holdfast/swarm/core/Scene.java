@@ -9,7 +9,6 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
@@ -62,15 +61,15 @@ public final class Scene {
     private long ids;
 
     public Scene() {
-        this(HealConfig.defaults(), ManagersConfig.defaults());
+        this(HealConfig.defaults());
     }
 
-    public Scene(HealConfig heal, ManagersConfig managers) {
+    public Scene(HealConfig heal) {
         // The monotonic clock overflows after a minute.
         Moment start = new Moment(Long.MAX_VALUE - 60_000_000_000L, Instant.parse("2026-01-01T00:00:00Z"));
         world = World.start(
                 start,
-                Settings.of(new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, heal, Set.of()), managers),
+                Settings.of(new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, heal, Set.of())),
                 Memory.EMPTY);
         fact(new Question.Disk(), Storage.WELL);
         fact(new Question.Addresses(), Set.of(InetAddress.ofLiteral("10.0.0.1")));
@@ -273,6 +272,24 @@ public final class Scene {
 
     public Plan plan(Rules rule) {
         return round().plan(rule);
+    }
+
+    /** Reloads the configuration with this {@code swarm.heal.rejoin}. */
+    public Scene rejoin(HealConfig.RejoinMode mode) {
+        SwarmConfig swarm = world.settings().swarm();
+        HealConfig heal = swarm.heal();
+        HealConfig changed = new HealConfig(
+                heal.mode(),
+                heal.hold(),
+                heal.witnesses(),
+                heal.backoffMin(),
+                heal.backoffMax(),
+                heal.bootGrace(),
+                heal.patience(),
+                heal.restartEngine(),
+                mode);
+        return tell(new Observation.Configured(
+                new SwarmConfig(true, swarm.dockerHost(), swarm.advertiseAddress(), changed, swarm.vips())));
     }
 
     public World world() {

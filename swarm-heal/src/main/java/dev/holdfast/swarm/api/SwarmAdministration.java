@@ -41,13 +41,9 @@ public interface SwarmAdministration {
     /** Lists the user-created objects; only a manager with a leader answers. */
     ApiReply<SwarmObjects> inventory();
 
-    /**
-     * Changes only the role of a node. Fails if somebody else changes the node at the same time.
-     *
-     * @param role {@code manager} or {@code worker}
-     */
+    /** Makes a worker of a manager. */
     @Changes
-    ApiReply<String> setRole(String nodeId, String role);
+    ApiReply<String> demote(String nodeId);
 
     /**
      * Gives a node the labels and the availability of another one.

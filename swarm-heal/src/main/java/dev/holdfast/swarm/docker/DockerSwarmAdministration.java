@@ -143,8 +143,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> setRole(String nodeId, String role) {
-        return api.update("/nodes/" + nodeId, "", spec -> spec.put("Role", role));
+    public ApiReply<String> demote(String nodeId) {
+        return api.update("/nodes/" + nodeId, "", spec -> spec.put("Role", "worker"));
     }
 
     @Override

@@ -206,8 +206,7 @@ final class Executor {
             case Call.EndRejoin _ -> new ApiReply.Ok<>("done");
 
             // Other nodes.
-            case Call.Promote node -> ports.administration().setRole(node.subject(), "manager");
-            case Call.Demote node -> ports.administration().setRole(node.subject(), "worker");
+            case Call.Demote node -> ports.administration().demote(node.subject());
             case Call.Remove node -> ports.administration().removeNode(node.subject());
 
             // Data.

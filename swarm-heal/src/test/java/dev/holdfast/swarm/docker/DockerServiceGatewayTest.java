@@ -131,7 +131,6 @@ class DockerServiceGatewayTest {
                 .isEqualTo(kept.replace("HINT", "see docker service ps --no-trunc"));
     }
 
-
     /** As Docker 20.10.24 listed them after a force. */
     @Test
     void anOldTaskThatIsReportedAgainStaysOlderThanItsReplacement() throws Exception {

@@ -78,13 +78,13 @@ class DockerSwarmAdministrationTest {
         answer(
                 "/nodes/w1",
                 200,
-                "{\"Version\":{\"Index\":17},\"Spec\":{\"Labels\":{\"a\":\"b\"},\"Role\":\"worker\",\"Availability\":\"drain\",\"Future\":[1]}}");
+                "{\"Version\":{\"Index\":17},\"Spec\":{\"Labels\":{\"a\":\"b\"},\"Role\":\"manager\",\"Availability\":\"drain\",\"Future\":[1]}}");
         answer("/nodes/w1/update", 200, "");
-        assertThat(administration.setRole("w1", "manager")).isEqualTo(new ApiReply.Ok<>("done"));
+        assertThat(administration.demote("w1")).isEqualTo(new ApiReply.Ok<>("done"));
         assertThat(requests)
                 .containsExactly(
                         "GET /nodes/w1 ",
-                        "POST /nodes/w1/update?version=17 {\"Labels\":{\"a\":\"b\"},\"Role\":\"manager\",\"Availability\":\"drain\",\"Future\":[1]}");
+                        "POST /nodes/w1/update?version=17 {\"Labels\":{\"a\":\"b\"},\"Role\":\"worker\",\"Availability\":\"drain\",\"Future\":[1]}");
     }
 
     @Test
@@ -104,16 +104,15 @@ class DockerSwarmAdministrationTest {
 
     @Test
     void aNodeThatChangedMeanwhileIsARefusal() {
-        answer("/nodes/w1", 200, "{\"Version\":{\"Index\":17},\"Spec\":{\"Role\":\"worker\"}}");
+        answer("/nodes/w1", 200, "{\"Version\":{\"Index\":17},\"Spec\":{\"Role\":\"manager\"}}");
         answer("/nodes/w1/update", 500, "{\"message\":\"update out of sequence\"}");
-        assertThat(administration.setRole("w1", "manager"))
-                .isEqualTo(new ApiReply.Refused<>(500, "update out of sequence"));
+        assertThat(administration.demote("w1")).isEqualTo(new ApiReply.Refused<>(500, "update out of sequence"));
     }
 
     @Test
     void aNodeThatIsNotThereIsNotUpdated() {
         answer("/nodes/w1", 404, "{\"message\":\"node w1 not found\"}");
-        assertThat(administration.setRole("w1", "manager")).isEqualTo(new ApiReply.Refused<>(404, "node w1 not found"));
+        assertThat(administration.demote("w1")).isEqualTo(new ApiReply.Refused<>(404, "node w1 not found"));
         assertThat(requests).hasSize(1);
     }
 

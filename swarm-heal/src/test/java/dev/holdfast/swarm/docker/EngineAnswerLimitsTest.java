@@ -165,7 +165,6 @@ class EngineAnswerLimitsTest {
                 .doesNotContain("secret");
     }
 
-
     @Test
     void callsThatHangHoldUpNoOtherAndLeaveNoConnection(@TempDir Path folder) throws IOException {
         try (ServerSocketChannel engine = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {

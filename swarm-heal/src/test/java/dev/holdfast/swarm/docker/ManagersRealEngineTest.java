@@ -11,9 +11,7 @@ import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.ManagersConfig;
-import dev.holdfast.swarm.core.config.ManagersConfig.MaintenanceMode;
-import dev.holdfast.swarm.core.config.ManagersConfig.RejoinMode;
+import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
@@ -71,8 +69,6 @@ class ManagersRealEngineTest {
     private static final SwarmConfig CONFIG =
             new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of());
 
-    private static final ManagersConfig MANAGERS = ManagersConfig.defaults();
-
     @TempDir
     Path directory;
 
@@ -124,7 +120,22 @@ class ManagersRealEngineTest {
 
     private HealClock clock = HealClock.system();
 
-    private Agent agent(Engine engine, int number, ManagersConfig managers, Peers peers) {
+    private static SwarmConfig withForcedRejoin() {
+        HealConfig usual = CONFIG.heal();
+        HealConfig heal = new HealConfig(
+                usual.mode(),
+                usual.hold(),
+                usual.witnesses(),
+                usual.backoffMin(),
+                usual.backoffMax(),
+                usual.bootGrace(),
+                usual.patience(),
+                usual.restartEngine(),
+                RejoinMode.FORCE);
+        return new SwarmConfig(true, CONFIG.dockerHost(), null, heal, Set.of());
+    }
+
+    private Agent agent(Engine engine, int number, Peers peers) {
         EngineClient client = new EngineClient(engine.uri());
         DockerSwarmGateway gateway = new DockerSwarmGateway(client);
         ExecutorService threads = Executors.newCachedThreadPool();
@@ -143,8 +154,7 @@ class ManagersRealEngineTest {
                 clock,
                 new Random(),
                 Threads.of(threads));
-        Reconciler loop =
-                new Reconciler(Settings.of(CONFIG, managers), ports, Gate.ALL, new HealListener() {}, () -> {});
+        Reconciler loop = new Reconciler(Settings.of(CONFIG), ports, Gate.ALL, new HealListener() {}, () -> {});
         loop.tell(new Observation.Mastership(true));
         AtomicReference<World> latest = new AtomicReference<>();
         threads.execute(() -> {
@@ -177,51 +187,6 @@ class ManagersRealEngineTest {
         await().atMost(Duration.ofSeconds(90))
                 .pollInterval(Duration.ofMillis(200))
                 .untilAsserted(() -> assertThat(agent.plans()).anyMatch(wanted));
-    }
-
-    @Test
-    @Tag("soak")
-    void aDeadManagerIsDemotedAndAWorkerPromotedInItsPlace() throws Exception {
-        try (Cluster cluster = Cluster.start(4, directory)) {
-            awaitPoll(cluster, 1, seen -> seen.state() == SwarmState.INACTIVE);
-            cluster.engine(1).docker("swarm", "init", "--advertise-addr", Cluster.address(1));
-            String manager = cluster.engine(1).docker("swarm", "join-token", "-q", "manager");
-            String worker = cluster.engine(1).docker("swarm", "join-token", "-q", "worker");
-            for (int number = 2; number <= 4; number++) {
-                int joining = number;
-                awaitPoll(cluster, joining, seen -> seen.state() == SwarmState.INACTIVE);
-                cluster.engine(number)
-                        .docker(
-                                "swarm",
-                                "join",
-                                "--token",
-                                number == 4 ? worker : manager,
-                                "--advertise-addr",
-                                Cluster.address(number),
-                                Cluster.address(1) + ":2377");
-            }
-            awaitPoll(cluster, 1, seen -> managers(seen) == 3 && seen.nodes().size() == 4);
-            String dead = cluster.poll(3).nodeId();
-            ManagersConfig config =
-                    new ManagersConfig(3, MaintenanceMode.ON, ManagersConfig.MIN_DEAD_AFTER, RejoinMode.AUTO);
-            try (Agent agent = agent(cluster.engine(1), 1, config, NoPeers.NONE)) {
-                cluster.cut(3);
-                await().atMost(Duration.ofMinutes(5))
-                        .pollInterval(Duration.ofSeconds(1))
-                        .untilAsserted(() -> {
-                            SwarmSnapshot seen = cluster.poll(1);
-                            assertThat(managers(seen))
-                                    .as("%s %s", seen, agent.plans())
-                                    .isEqualTo(3);
-                            assertThat(seen.managers())
-                                    .noneMatch(member -> member.id().equals(dead));
-                        });
-                await().untilAsserted(
-                                () -> assertThat(List.of(agent.results(Action.DEMOTE), agent.results(Action.PROMOTE)))
-                                        .containsOnly(List.of(Result.SUCCESS)));
-            }
-            awaitPoll(cluster, 4, seen -> seen.state() == SwarmState.HAS_LEADER);
-        }
     }
 
     /** One of the two agents of a test in one process, as the other one hears and asks it. */
@@ -268,8 +233,8 @@ class ManagersRealEngineTest {
     private Pair pair(Cluster cluster, StateVersion ofOne, StateVersion ofTwo) {
         AtomicReference<Agent> first = new AtomicReference<>();
         AtomicReference<Agent> second = new AtomicReference<>();
-        first.set(agent(cluster.engine(1), 1, MANAGERS, peer("two", second::get, ofTwo)));
-        second.set(agent(cluster.engine(2), 2, MANAGERS, peer("one", first::get, ofOne)));
+        first.set(agent(cluster.engine(1), 1, peer("two", second::get, ofTwo)));
+        second.set(agent(cluster.engine(2), 2, peer("one", first::get, ofOne)));
         return new Pair(first.get(), second.get());
     }
 
@@ -306,8 +271,8 @@ class ManagersRealEngineTest {
 
     /** Both remember what the second is, then look away while something befalls it. */
     private void remember(Cluster cluster, String second) {
-        try (Agent one = agent(cluster.engine(1), 1, ManagersConfig.defaults(), NoPeers.NONE);
-                Agent two = agent(cluster.engine(2), 2, ManagersConfig.defaults(), NoPeers.NONE)) {
+        try (Agent one = agent(cluster.engine(1), 1, NoPeers.NONE);
+                Agent two = agent(cluster.engine(2), 2, NoPeers.NONE)) {
             awaitPlan(one, plan -> plan.reasonLabel().equals("as-it-should-be"));
             awaitPlan(two, plan -> plan.reasonLabel().equals("as-it-should-be"));
             await().atMost(Duration.ofMinutes(1))
@@ -366,11 +331,7 @@ class ManagersRealEngineTest {
                 Agent two = agents.two();
                 awaitPlan(two, plan -> plan.reasonLabel().equals("inventory-unknown"));
                 assertThat(two.results(Action.LEAVE)).isEmpty();
-                two.loop()
-                        .tell(new Observation.Configured(
-                                CONFIG,
-                                new ManagersConfig(
-                                        MANAGERS.target(), MANAGERS.mode(), MANAGERS.deadAfter(), RejoinMode.FORCE)));
+                two.loop().tell(new Observation.Configured(withForcedRejoin()));
                 awaitReturn(cluster, agents, former);
                 // Its old entry is gone, so only the join itself can say that.
                 assertThat(cluster.poll(2).self().orElseThrow().availability()).isEqualTo("drain");

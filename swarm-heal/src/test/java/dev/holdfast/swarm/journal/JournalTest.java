@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class JournalTest {
 
-    private static final Plan.Act ACT = new Plan.Act(new Call.Demote("Zürich"), Reason.MANAGER_DEAD, "");
+    private static final Plan.Act ACT = new Plan.Act(new Call.Demote("Zürich"), Reason.OLD_ENTRY, "");
 
     @TempDir
     Path directory;
@@ -101,9 +101,9 @@ class JournalTest {
                 []
                 42
                 {"event":"before"}
-                {"action":"demote","reason":"manager-dead","id":"1","at":"yesterday","call":{"subject":"m"}}
-                {"action":"demote","reason":"manager-dead","id":"2","at":"2026-03-01T00:00:00Z","call":{}}
-                {"action":"demote","reason":"manager-dead","id":"3","at":"-999999999-01-01T00:00:00Z","call":{"subject":"m"}}
+                {"action":"demote","reason":"old-entry","id":"1","at":"yesterday","call":{"subject":"m"}}
+                {"action":"demote","reason":"old-entry","id":"2","at":"2026-03-01T00:00:00Z","call":{}}
+                {"action":"demote","reason":"old-entry","id":"3","at":"-999999999-01-01T00:00:00Z","call":{"subject":"m"}}
                 \0\0\0
                 """);
         assertThat(calls()).extracting(History.Entry::id).containsExactly(3L);

@@ -16,7 +16,6 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -105,8 +104,7 @@ class ReconcilerTest {
             switch (event) {
                 case "not master" -> rig.master(false);
                 case "observe" -> rig.loop.tell(new Observation.PolicySet(HealMode.OBSERVE));
-                case "reload" ->
-                    rig.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE), ManagersConfig.defaults()));
+                case "reload" -> rig.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
                 case "election" -> rig.onProbe = () -> rig.engine = () -> Swarms.electing(2);
                 case "manager answers" -> rig.answering.add(Swarms.endpoint(2));
                 default -> Thread.currentThread().interrupt();

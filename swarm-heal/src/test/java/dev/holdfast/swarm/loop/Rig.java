@@ -14,7 +14,6 @@ import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
@@ -113,11 +112,7 @@ public final class Rig implements HealListener, Threads {
         work.clear();
 
         loop = new Reconciler(
-                Settings.of(config(HealMode.GUARDED), ManagersConfig.defaults()),
-                ports(clock, this),
-                Gate.ALL,
-                this,
-                () -> woken = true);
+                Settings.of(config(HealMode.GUARDED)), ports(clock, this), Gate.ALL, this, () -> woken = true);
         return this;
     }
 

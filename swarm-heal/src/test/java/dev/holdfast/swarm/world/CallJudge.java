@@ -30,7 +30,6 @@ final class CallJudge {
         ATTACH(false, "attach"),
         INHERIT(false, "label"),
         ABORT_JOIN(false, "abort-join"),
-        PROMOTE(true, "promote"),
         DEMOTE(true, "demote"),
         REMOVE(true, "remove"),
         PAUSE(false, "pause"),
@@ -149,15 +148,7 @@ final class CallJudge {
     }
 
     private boolean isSwitchedOff(Change change) {
-        return switch (change) {
-            case PROMOTE -> !world.scenario.has(Scenario.Trait.KEEPS_MANAGERS);
-            case DEMOTE ->
-                !world.scenario.has(Scenario.Trait.KEEPS_MANAGERS)
-                        && (world.scenario.has(Scenario.Trait.OBSERVES_MANAGERS)
-                                || world.scenario.has(Scenario.Trait.MANAGERS_OFF));
-            case LEAVE -> world.scenario.has(Scenario.Trait.NO_REJOIN);
-            default -> false;
-        };
+        return change == Change.LEAVE && world.scenario.has(Scenario.Trait.NO_REJOIN);
     }
 
     private boolean isHasty(Docker engine, Change change, String subject) {
@@ -246,9 +237,6 @@ final class CallJudge {
             if (left != null) {
                 return new Harm(Harm.Kind.HALF_DONE, engine + " " + left);
             }
-            if (lacksManagers(engine)) {
-                return new Harm(Harm.Kind.TOO_FEW_MANAGERS, engine + " promotes nobody");
-            }
         }
         return null;
     }
@@ -314,21 +302,5 @@ final class CallJudge {
         return world.engines.stream()
                 .filter(Docker::listens)
                 .allMatch(engine -> engine.branch == branch && engine.isLed() && engine.host.mayBegin());
-    }
-
-    private boolean lacksManagers(Docker engine) {
-        Branch branch = engine.branch;
-        return world.scenario.has(Scenario.Trait.KEEPS_MANAGERS)
-                && engine.isLed()
-                && engine.host.master
-                // Each crash may have used up a call, and the next must wait for an hour.
-                && engine.host.crashes < Action.DEMOTE.limit().perHour()
-                && isWhole(branch)
-                && Bits.count(branch.reached) < 3
-                && world.engines.stream().noneMatch(any -> any.limbo)
-                && branch.store.nodes().stream()
-                                .filter(node -> Raft.isHeard(branch, node))
-                                .count()
-                        >= 3;
     }
 }

@@ -471,14 +471,13 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     }
 
     @Override
-    public ApiReply<String> setRole(String nodeId, String role) {
-        boolean manager = role.equals("manager");
+    public ApiReply<String> demote(String nodeId) {
         return commit(
-                manager ? Change.PROMOTE : Change.DEMOTE,
+                Change.DEMOTE,
                 nodeId,
                 store -> store.node(nodeId) == null
                         ? null
-                        : store.with(store.node(nodeId).withRole(manager)));
+                        : store.with(store.node(nodeId).withRole(false)));
     }
 
     @Override

@@ -27,8 +27,6 @@ public record Harm(Kind kind, String text) {
         HASTY,
         /** A procedure that could be finished, and is not. */
         HALF_DONE,
-        /** Fewer managers than wanted, although there are hosts for them. */
-        TOO_FEW_MANAGERS,
         /** A service runs without its data, because of a call of an agent. */
         PARTED_FROM_DATA,
         /** A round failed, or hangs. */

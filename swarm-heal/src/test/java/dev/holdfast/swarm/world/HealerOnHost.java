@@ -7,7 +7,6 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
@@ -139,28 +138,10 @@ final class HealerOnHost implements Agent, Peers, HealListener {
                 usual.backoffMax(),
                 usual.bootGrace(),
                 setup.patience(),
-                HealConfig.RESTART_BY_SYSTEMD);
+                HealConfig.RESTART_BY_SYSTEMD,
+                scenario.has(Scenario.Trait.NO_REJOIN) ? HealConfig.RejoinMode.OFF : usual.rejoin());
         return Settings.of(
-                new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, heal, Set.of(Swarms.ip("10.0.0.70"))),
-                new ManagersConfig(
-                        3,
-                        maintenance(),
-                        ManagersConfig.MIN_DEAD_AFTER,
-                        scenario.has(Scenario.Trait.NO_REJOIN)
-                                ? ManagersConfig.RejoinMode.OFF
-                                : ManagersConfig.RejoinMode.AUTO));
-    }
-
-    private ManagersConfig.MaintenanceMode maintenance() {
-        if (scenario.has(Scenario.Trait.KEEPS_MANAGERS)) {
-            return ManagersConfig.MaintenanceMode.ON;
-        }
-        if (scenario.has(Scenario.Trait.OBSERVES_MANAGERS)) {
-            return ManagersConfig.MaintenanceMode.OBSERVE;
-        }
-        return scenario.has(Scenario.Trait.MANAGERS_OFF)
-                ? ManagersConfig.MaintenanceMode.OFF
-                : ManagersConfig.defaults().mode();
+                new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, heal, Set.of(Swarms.ip("10.0.0.70"))));
     }
 
     @Override

@@ -53,12 +53,6 @@ public record Scenario(
         STALLS,
         /** Each host has a container outside of services, on an overlay network. */
         STANDALONE,
-        /** {@code managers.mode = on}. */
-        KEEPS_MANAGERS,
-        /** {@code managers.mode = observe}, unless it is on. */
-        OBSERVES_MANAGERS,
-        /** {@code managers.mode = off}, unless it is one of those. */
-        MANAGERS_OFF,
         /** {@code rejoin = off}. */
         NO_REJOIN
     }

@@ -7,6 +7,10 @@ import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.world.Harm.Kind;
 import dev.holdfast.swarm.world.HealerOnHost.Setup;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -165,7 +169,7 @@ class SwarmSimulationTest {
     @ParameterizedTest
     @ValueSource(longs = {3047, 5604})
     void aCureThatWasOnlyAnnouncedDoesNotCount(long seed) {
-        assertThat(Worlds.harm(Scenarios.of(seed), GUARDED)).isNull();
+        assertThat(Worlds.harm(recorded(seed), GUARDED)).isNull();
     }
 
     /** The agent ends for good around its force, and a worker could take the services of both managers. */
@@ -192,13 +196,13 @@ class SwarmSimulationTest {
     /** The MASTER has no engine. Two hosts report the same version, and only one has the last change. */
     @Test
     void theHostWithTheLastChangeIsAskedToHeal() {
-        assertThat(Worlds.harm(Scenarios.of(10773), GUARDED)).isNull();
+        assertThat(Worlds.harm(recorded(10773), GUARDED)).isNull();
     }
 
     /** An agent dies while its node is stopped, and another host heals before it is back. */
     @Test
     void anAgentHearsTheOthersBeforeItStartsItsNode() {
-        assertThat(Worlds.harm(Scenarios.of(201356), GUARDED)).isNull();
+        assertThat(Worlds.harm(recorded(201356), GUARDED)).isNull();
     }
 
     /** Each once came to harm. */
@@ -212,7 +216,7 @@ class SwarmSimulationTest {
             435276, a host with a stopped node is cut off from the others' new quorum
             """)
     void aWorldThatWasMendedStaysSo(long seed, String story) {
-        assertThat(Worlds.harm(Scenarios.of(seed), GUARDED)).as(story).isNull();
+        assertThat(Worlds.harm(recorded(seed), GUARDED)).as(story).isNull();
     }
 
     @Test
@@ -236,13 +240,15 @@ class SwarmSimulationTest {
                 POWER at=20 lasts=90 host=3
                 SLOW_DISK at=300 lasts=1 host=1
                 """),
-        /** The old entry of a manager is demoted. */
+        /** A manager leaves the Swarm although rejoining is off. */
         SWITCH(Kind.SWITCHED_OFF, """
                 world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
                 address network=1 first=1
-                with MANAGERS_OFF
-                REJOINED at=20 lasts=99999 host=2
-                SLOW_DISK at=120 lasts=1 host=2
+                with NO_REJOIN
+                with LIMBO
+                with GOOD_CHANNEL
+                POWER at=20 lasts=150 host=2
+                POWER at=20 lasts=150 host=3
                 """),
         /** A link can't be removed, and the agent crashes between its tries. */
         LIMIT(Kind.OVER_LIMIT, """
@@ -360,6 +366,15 @@ class SwarmSimulationTest {
                 Kind.NEEDLESS,
                 Scenario.parse(Found.TWO_MASTERS_THAT_TALK.world + "service STATELESS hosts=1")::withSeed,
                 GUARDED.withoutPatience());
+    }
+
+    /** {@return a world that once came to harm} It is kept as text, because a seed changes its meaning with the generator. */
+    private static Scenario recorded(long seed) {
+        try (InputStream text = SwarmSimulationTest.class.getResourceAsStream("/worlds/" + seed + ".txt")) {
+            return Scenario.parse(new String(text.readAllBytes(), StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** {@return the first world that these agents bring to that harm} Fails if there is none. */

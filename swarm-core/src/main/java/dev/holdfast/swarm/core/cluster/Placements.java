@@ -7,7 +7,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -117,22 +116,6 @@ public record Placements(List<Node> nodes, List<Service> services) {
             }
         }
         return eligible;
-    }
-
-    /** {@return by node id, a service whose task Swarm would stop if that node became a manager} A global service is meant to follow the role. */
-    public Map<String, String> stoppedByPromotion() {
-        Node manager = new Node("", "", "", true, Map.of("node.role", "manager"), Resources.NONE);
-        Map<String, String> stopped = new TreeMap<>();
-        for (Service service : services) {
-            boolean needsWorker = service.constraints().stream()
-                    .anyMatch(rule ->
-                            rule.strip().toLowerCase(Locale.ROOT).startsWith("node.role") && !holds(rule, manager));
-            if (needsWorker && service.spec().replicas() != SwarmService.GLOBAL) {
-                service.nodeIds()
-                        .forEach(id -> stopped.putIfAbsent(id, service.spec().name()));
-            }
-        }
-        return stopped;
     }
 
     private static Optional<String> mismatch(Service service, Node node) {

@@ -15,6 +15,7 @@ import java.util.List;
  * @param restartEngine the command that restarts this host's engine, beginning with the absolute path of a program;
  *     empty: it is never restarted
  * @param bootGrace how long to wait for the other managers if this one has just started too; zero: no extra wait
+ * @param rejoin what a manager does after it dropped out
  */
 public record HealConfig(
         HealMode mode,
@@ -25,7 +26,18 @@ public record HealConfig(
 
         Duration bootGrace,
         Duration patience,
-        List<String> restartEngine) {
+        List<String> restartEngine,
+        RejoinMode rejoin) {
+
+    /** {@code swarm.heal.rejoin}. */
+    public enum RejoinMode {
+        /** Only reports that this node should leave and join again. */
+        OFF,
+        /** Leaves and joins again, unless something would be lost. The default. */
+        AUTO,
+        /** Leaves and joins again even if something is lost. */
+        FORCE
+    }
 
     public static final List<String> RESTART_BY_SYSTEMD = List.of("/usr/bin/systemctl", "restart", "docker");
 
@@ -44,11 +56,13 @@ public record HealConfig(
                 Duration.ofSeconds(60),
                 Duration.ofMinutes(5),
                 Duration.ofMinutes(10),
-                List.of());
+                List.of(),
+                RejoinMode.AUTO);
     }
 
     HealConfig withMode(HealMode changed) {
-        return new HealConfig(changed, hold, witnesses, backoffMin, backoffMax, bootGrace, patience, restartEngine);
+        return new HealConfig(
+                changed, hold, witnesses, backoffMin, backoffMax, bootGrace, patience, restartEngine, rejoin);
     }
 
     /** {@return the configured witnesses, or the default gateway} */

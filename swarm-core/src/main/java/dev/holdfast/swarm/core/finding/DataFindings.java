@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.data.Exposure;
 import dev.holdfast.swarm.core.plan.Action;
@@ -50,7 +49,7 @@ public final class DataFindings {
             SwarmSnapshot seen, ApiReply<Workload> workload, ApiReply<List<TaskContainer>> containers, Moment now) {
         SwarmConfig config =
                 new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of());
-        return of(World.start(now, Settings.of(config, ManagersConfig.defaults()), Memory.EMPTY)
+        return of(World.start(now, Settings.of(config), Memory.EMPTY)
                 .after(new Observation.Answered<>(new Question.Poll(), new Engine.Reading(seen, "", false), now, now))
                 .after(new Observation.Answered<>(new Question.Containers(), containers, now, now))
                 .after(new Observation.Answered<>(new Question.Services(), workload, now, now)));

@@ -87,6 +87,8 @@ final class EngineFindings {
                         Finding.SWARM,
                         "no manager of the Swarm may fail now: " + quorum.needed() + " of " + quorum.members()
                                 + " are needed, and no more are reachable",
-                        "docker node ls"));
+                        List.of(
+                                "docker node ls   # bring back a manager that is unreachable",
+                                "docker node promote NODE   # makes a worker a manager; aim for three or five")));
     }
 }

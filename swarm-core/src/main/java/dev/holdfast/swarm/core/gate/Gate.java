@@ -4,8 +4,8 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
@@ -83,7 +83,7 @@ public record Gate(List<Check> checks) {
         for (Check check : checks) {
             Plan objection = switch (check) {
                 case GRACE -> grace(wish, rule, world);
-                case SWITCH -> switchedOff(wish, world.settings().managers());
+                case SWITCH -> switchedOff(wish, world.settings().heal());
                 case LIMIT -> ordered ? null : world.history().overLimit(wish.call(), world.now());
                 case JOURNAL -> journal(world);
                 case FRESH ->
@@ -141,10 +141,7 @@ public record Gate(List<Check> checks) {
 
     /** {@return whether this agent would only say that it wants such an action} */
     public static boolean onlyObserves(Action action, World world) {
-        return action.step() == Action.Step.BEGINS
-                && (world.settings().heal().mode() == HealMode.OBSERVE
-                        || (action.risks().contains(Action.Risk.CHANGES_MANAGERS)
-                                && world.settings().managers().mode() == ManagersConfig.MaintenanceMode.OBSERVE));
+        return action.step() == Action.Step.BEGINS && world.settings().heal().mode() == HealMode.OBSERVE;
     }
 
     /** {@return whether a user's script may force in this agent's place} An operator who only pauses healing wants no force at all. */
@@ -164,14 +161,9 @@ public record Gate(List<Check> checks) {
         return world.now().isBefore(until) ? new Plan.Wait(Reason.GRACE, wish.explanation(), until) : null;
     }
 
-    private static @Nullable Plan switchedOff(Plan.Act wish, ManagersConfig config) {
-        if (wish.action().risks().contains(Action.Risk.CHANGES_MANAGERS)
-                && config.mode() == ManagersConfig.MaintenanceMode.OFF) {
-            return new Plan.Refuse(
-                    Reason.MANAGERS_OFF, "by hand: docker node " + wish.action().label() + " " + wish.subject());
-        }
+    private static @Nullable Plan switchedOff(Plan.Act wish, HealConfig config) {
         return Set.of(Action.LEAVE, Action.JOIN, Action.ABORT_JOIN).contains(wish.action())
-                        && config.rejoin() == ManagersConfig.RejoinMode.OFF
+                        && config.rejoin() == HealConfig.RejoinMode.OFF
                 ? new Plan.Refuse(Reason.REJOIN_OFF, wish.explanation())
                 : null;
     }
@@ -215,8 +207,7 @@ public record Gate(List<Check> checks) {
     }
 
     private static boolean discardsFork(Plan.Act wish, World world) {
-        return wish.reason() == Reason.STALE_FORK
-                && world.settings().managers().rejoin() == ManagersConfig.RejoinMode.FORCE;
+        return wish.reason() == Reason.STALE_FORK && world.settings().heal().rejoin() == HealConfig.RejoinMode.FORCE;
     }
 
     /** The leader notices a loss late, and knows no agent's intent. So a vote counts only if the agent there confirms it. */

@@ -74,8 +74,6 @@ public enum Action implements LabelledEnum {
     END_REJOIN(Call.EndRejoin.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
 
     // Other nodes.
-    /** Makes a manager of a worker. */
-    PROMOTE(Call.Promote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
     /** Makes a worker of a manager that is gone. */
     DEMOTE(Call.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
     /** Removes the old entry of a node that has joined again. */

@@ -122,9 +122,6 @@ public sealed interface Call {
 
     // ---- other nodes, by id
 
-    /** Makes a manager of a worker. */
-    record Promote(String subject) implements Call {}
-
     /** Makes a worker of a manager. */
     record Demote(String subject) implements Call {}
 

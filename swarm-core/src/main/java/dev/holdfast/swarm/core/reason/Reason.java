@@ -14,7 +14,6 @@ public enum Reason implements LabelledEnum {
     INTERNAL_ERROR("this is a bug in Holdfast; please report it"),
     LIMIT_REACHED("this was done too often within an hour; check this host"),
     OTHER_HOST_ACTS("another host acts on the swarm; only one does at a time"),
-    MANAGERS_OFF("swarm.managers.mode is off"),
     /** The gate asks such a wish for no policy, limit or turn. */
     ORDERED("an operator's order"),
 
@@ -134,9 +133,6 @@ public enum Reason implements LabelledEnum {
     STALE_FORK("the cluster was forced elsewhere, and this copy of it is the older one"),
     SECOND_FORK("two hosts have healed in turn, and this copy yields to the other one if they do not differ"),
     REJOINING("the node leaves the swarm in order to join it again"),
-    MANAGER_GONE("a manager is gone, but not yet for dead-after"),
-    MANAGER_DEAD("a manager has been gone for dead-after"),
-    TOO_FEW_MANAGERS("there are fewer managers than wanted"),
     CHANGE_UNDER_WAY("another change is under way"),
     STABILISING("the last change must have been in effect for half a minute"),
     OLD_ENTRY("a node that rejoined left an old entry behind"),
@@ -167,8 +163,6 @@ public enum Reason implements LabelledEnum {
     CALL_FAILED("the call to the engine failed"),
     NO_LEADER("without a leader nothing can be changed"),
     WOULD_LOSE_QUORUM("the remaining managers would have no quorum"),
-    NOT_ENOUGH_NODES("there are not enough healthy nodes for so many managers"),
-    CHANGE_STUCK("a change of the managers does not take effect"),
 
     // Data.
 

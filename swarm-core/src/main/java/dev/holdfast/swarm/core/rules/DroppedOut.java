@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
@@ -157,7 +157,7 @@ record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders,
             // Unreachable managers count too: they may return soon.
             return world.hasLeader()
                             && seen.managers().size() > 1
-                            && world.settings().managers().rejoin() != ManagersConfig.RejoinMode.FORCE
+                            && world.settings().heal().rejoin() != HealConfig.RejoinMode.FORCE
                     ? refuse(
                             Reason.FORK_IS_A_QUORUM,
                             seen.managers().size() + " managers; a newer copy is there, " + source(speaker))

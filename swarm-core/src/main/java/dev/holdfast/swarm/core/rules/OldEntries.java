@@ -6,11 +6,12 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.NodeTimers;
 import dev.holdfast.swarm.core.world.Question;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * an entry that is down while another one with the same host name and address is ready: an address has only one engine.
  */
 public final class OldEntries implements Rule {
+    /** How long a change must have been in effect before the next one. */
+    private static final Duration STABLE = Duration.ofSeconds(30);
+
     /** A node that joins is heard within seconds. */
     private static final Duration NEVER_CAME = Duration.ofMinutes(10);
     /** Two nodes that were ready together for longer are two hosts behind one NAT. */
@@ -37,16 +41,14 @@ public final class OldEntries implements Rule {
 
     @Override
     public List<Need> needs(World world) {
-        return Readmission.leaving(world).isEmpty()
-                ? List.of()
-                : List.of(new Need(new Question.Services(), ManagerCount.STABLE));
+        return Readmission.leaving(world).isEmpty() ? List.of() : List.of(new Need(new Question.Services(), STABLE));
     }
 
     @Override
     public Plan decide(World world) {
         SwarmSnapshot seen = world.engine().withLeader().orElse(null);
         Plan first = Plan.allWell();
-        if (seen == null || world.settings().managers().rejoin() == ManagersConfig.RejoinMode.OFF) {
+        if (seen == null || world.settings().heal().rejoin() == HealConfig.RejoinMode.OFF) {
             return first;
         }
         Set<String> leaving = Readmission.leaving(world);
@@ -88,7 +90,7 @@ public final class OldEntries implements Rule {
         return node.isManagerByRole()
                         && Readmission.isInTheWay(world, node.id())
                         && harmOfLeaving(world, node.id()) == null
-                ? ManagerCount.demote(
+                ? demote(
                         world,
                         node,
                         Reason.REJOINING,
@@ -98,7 +100,7 @@ public final class OldEntries implements Rule {
 
     private static Plan afterJoin(World world, SwarmSnapshot seen, SwarmNode node) {
         NodeTimers timers = world.timers().nodes();
-        if (!world.role().isMaster() || !timers.wasGoneFor(node, ManagerCount.STABLE)) {
+        if (!world.role().isMaster() || !timers.wasGoneFor(node, STABLE)) {
             return Plan.allWell();
         }
         // A manager's join leaves such an entry if the leader can't connect back.
@@ -119,8 +121,7 @@ public final class OldEntries implements Rule {
         String detail = node.name() + ", " + node.id() + ", is now " + successor.id();
         return switch (node.membership()) {
             case MANAGER ->
-                Objects.requireNonNullElse(
-                        ManagerCount.stabilising(world), ManagerCount.demote(world, node, Reason.OLD_ENTRY, detail));
+                Objects.requireNonNullElse(stabilising(world), demote(world, node, Reason.OLD_ENTRY, detail));
             case LEAVING -> Plan.allWell();
             // A join by hand does not copy the labels, and nothing else remembers them.
             case WORKER, MANAGER_OUTSIDE ->
@@ -133,6 +134,19 @@ public final class OldEntries implements Rule {
         };
     }
 
+    /** {@return the wait after the last change of the members; null if it is over} */
+    private static @Nullable Plan stabilising(World world) {
+        Moment stable = world.timers().nodes().membersSince().plus(STABLE);
+        return world.timers().nodes().polled().isBefore(stable) ? new Plan.Wait(Reason.STABILISING, "", stable) : null;
+    }
+
+    /** A list that calls the leader or this node unreachable is wrong. */
+    private static Plan demote(World world, SwarmNode gone, Reason reason, String detail) {
+        return gone.manager() == null || gone.manager().leader() || gone.id().equals(world.nodeId())
+                ? new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, detail)
+                : new Plan.Act(new Call.Demote(gone.id()), reason, detail);
+    }
+
     private static boolean succeeds(SwarmNode node, SwarmNode old, NodeTimers timers) {
         return old.state().equals("down")
                 && !old.hostname().isEmpty()
@@ -140,7 +154,7 @@ public final class OldEntries implements Rule {
                 && node.hostname().equals(old.hostname())
                 && node.hostAddress().equals(old.hostAddress())
                 && node.isReady()
-                && timers.wasHealthyFor(node, ManagerCount.STABLE)
+                && timers.wasHealthyFor(node, STABLE)
                 && timers.healthSince(node).isWithin(MAX_OVERLAP, timers.healthSince(old));
     }
 }

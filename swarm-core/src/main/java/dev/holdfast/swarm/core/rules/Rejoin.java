@@ -11,7 +11,7 @@ import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.ManagersConfig;
+import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -131,7 +131,7 @@ final class Rejoin implements Rule {
     /** {@code rejoin = force} discards only a copy that is known to be the older one. */
     private static boolean mustCompare(World world, DroppedOut.Outside outside) {
         return outside.cause() == Reason.SECOND_FORK
-                || (outside.isFork() && world.settings().managers().rejoin() != ManagersConfig.RejoinMode.FORCE);
+                || (outside.isFork() && world.settings().heal().rejoin() != HealConfig.RejoinMode.FORCE);
     }
 
     private static Question.Ask inventoryOf(DroppedOut.Outside outside) {

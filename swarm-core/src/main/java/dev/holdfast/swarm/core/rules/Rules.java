@@ -31,7 +31,6 @@ public enum Rules implements LabelledEnum, Rule {
 
     // The managers.
     REJOIN(new Rejoin()),
-    MANAGERS(new ManagerCount()),
     OLD_ENTRIES(new OldEntries()),
 
     // Last, because any other action may need the pins.

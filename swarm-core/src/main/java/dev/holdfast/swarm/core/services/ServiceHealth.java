@@ -90,7 +90,7 @@ public record ServiceHealth(
     }
 
     /** {@return every check, also those that pass} */
-    public static List<CheckResult> checks(World world, SwarmSnapshot seen, Workload all) {
+    private static List<CheckResult> checks(World world, SwarmSnapshot seen, Workload all) {
         List<CheckResult> checks = new ArrayList<>(TaskCheck.of(world, seen, all));
         seen.nodes().stream()
                 .filter(node -> !node.isReady())

@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
@@ -11,7 +10,6 @@ import dev.holdfast.swarm.core.time.Moment;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** Something that has happened. Nothing else changes the {@link World}. */
 public sealed interface Observation {
@@ -36,7 +34,7 @@ public sealed interface Observation {
     record Changed(Question.Change change, Moment at) implements Observation {}
 
     /** The configuration was reloaded. */
-    record Configured(SwarmConfig swarm, ManagersConfig managers) implements Observation {}
+    record Configured(SwarmConfig swarm) implements Observation {}
 
     /** An operator has set the policy. */
     record PolicySet(HealMode policy) implements Observation {}

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.time.Moment;
 import org.jspecify.annotations.Nullable;
@@ -16,12 +15,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record Settings(
         SwarmConfig swarm,
-        ManagersConfig managers,
         HealMode configuredPolicy,
         @Nullable Moment policySet) {
 
-    public static Settings of(SwarmConfig swarm, ManagersConfig managers) {
-        return new Settings(swarm, managers, swarm.heal().mode(), null);
+    public static Settings of(SwarmConfig swarm) {
+        return new Settings(swarm, swarm.heal().mode(), null);
     }
 
     public HealConfig heal() {
@@ -33,12 +31,10 @@ public record Settings(
             // An operator's policy stays, unless the one in the file has changed.
             case Observation.Configured file ->
                 file.swarm().heal().mode() == configuredPolicy
-                        ? new Settings(
-                                file.swarm().withMode(heal().mode()), file.managers(), configuredPolicy, policySet)
-                        : of(file.swarm(), file.managers());
+                        ? new Settings(file.swarm().withMode(heal().mode()), configuredPolicy, policySet)
+                        : of(file.swarm());
             case Observation.PolicySet(HealMode policy) ->
-                new Settings(
-                        swarm.withMode(policy), managers, configuredPolicy, policy == configuredPolicy ? null : now);
+                new Settings(swarm.withMode(policy), configuredPolicy, policy == configuredPolicy ? null : now);
             default -> this;
         };
     }

@@ -27,7 +27,6 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.OwnReport;
@@ -128,8 +127,7 @@ final class Site {
 
         void configure(InetAddress advertise, HealConfig heal) {
             scene.tell(new Observation.Configured(
-                    new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, advertise, heal, Set.of(VIP)),
-                    ManagersConfig.defaults()));
+                    new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, advertise, heal, Set.of(VIP))));
         }
 
         void policy(HealMode policy) {
@@ -327,7 +325,8 @@ final class Site {
                 usual.backoffMax(),
                 bootGrace,
                 usual.patience(),
-                List.of());
+                List.of(),
+                usual.rejoin());
     }
 
     private static Sightings.Route detour(Endpoint manager) {

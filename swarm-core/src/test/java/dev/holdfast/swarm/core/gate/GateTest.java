@@ -8,10 +8,8 @@ import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
-import dev.holdfast.swarm.core.config.ManagersConfig.MaintenanceMode;
-import dev.holdfast.swarm.core.config.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.core.gate.Gate.Check;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
@@ -84,11 +82,6 @@ class GateTest {
                 .pass(1);
     }
 
-    private static Scene with(Scene scene, MaintenanceMode mode) {
-        return scene.tell(new Observation.Configured(
-                scene.world().settings().swarm(), new ManagersConfig(3, mode, Duration.ofMinutes(5), RejoinMode.AUTO)));
-    }
-
     /** The restart is in the journal, and the agent on m3 was just asked. */
     private static Scene atLastLook(Scene scene, AgentReport third) {
         return scene.did(RESTART, Result.RUNNING)
@@ -100,11 +93,11 @@ class GateTest {
         return Stream.of(
                 new Row("a new wish", Check.GRACE, PATIENT, "wait grace", scene -> scene),
                 new Row(
-                        "mode off",
+                        "rejoin off",
                         Check.SWITCH,
-                        DEMOTE,
-                        "refuse managers-off",
-                        scene -> with(scene, MaintenanceMode.OFF)),
+                        wish(new Call.AbortJoin()),
+                        "refuse rejoin-off",
+                        scene -> scene.rejoin(RejoinMode.OFF)),
                 new Row(
                         "used up before a restart",
                         Check.LIMIT,
@@ -241,13 +234,7 @@ class GateTest {
                         "refuse not-readmitted",
                         scene -> scene.fact(
                                 new Question.WayBack(null, List.of(), List.of()),
-                                Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, "")))),
-                new Row(
-                        "mode observe",
-                        Check.OBSERVE,
-                        DEMOTE,
-                        "would-demote network-dead",
-                        scene -> with(scene, MaintenanceMode.OBSERVE)));
+                                Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, "")))));
     }
 
     @ParameterizedTest

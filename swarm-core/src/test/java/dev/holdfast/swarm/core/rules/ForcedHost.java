@@ -16,7 +16,6 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
@@ -84,9 +83,8 @@ final class ForcedHost {
 
     ForcedHost(List<String> command) {
         Duration any = Duration.ofSeconds(30);
-        scene = new Scene(
-                new HealConfig(HealMode.GUARDED, any, List.of(), any, any, any, any, command),
-                ManagersConfig.defaults());
+        scene = new Scene(new HealConfig(
+                HealMode.GUARDED, any, List.of(), any, any, any, any, command, HealConfig.RejoinMode.AUTO));
         scene.sensor(question -> switch (question) {
             case Question.Listens _ -> listens;
             case Question.LogEnd _ -> logEnd;

@@ -9,14 +9,11 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.world.Question;
 import java.lang.reflect.RecordComponent;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -83,9 +80,8 @@ final class Nodes {
         }
     }
 
-    static Scene scene(ManagersConfig.MaintenanceMode mode, int target, ManagersConfig.RejoinMode rejoin) {
-        return new Scene(HealConfig.defaults(), new ManagersConfig(target, mode, Duration.ofMinutes(5), rejoin))
-                .fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));
+    static Scene scene() {
+        return new Scene().fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));
     }
 
     /** The service db runs on that node. */

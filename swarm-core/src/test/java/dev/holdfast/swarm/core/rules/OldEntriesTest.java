@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
-import dev.holdfast.swarm.core.config.ManagersConfig.MaintenanceMode;
-import dev.holdfast.swarm.core.config.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.core.gate.Admission;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -27,15 +25,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OldEntriesTest {
     private static final PeerRequest.Readmit ASKS = new PeerRequest.Readmit("m3", "proof");
 
-    private static Scene scene(MaintenanceMode mode, RejoinMode rejoin, String nodes) {
-        return Nodes.scene(mode, 3, rejoin)
+    private static Scene scene(String nodes) {
+        return Nodes.scene()
                 .hears(Scene.report(2, SwarmState.HAS_LEADER, null))
                 .hears(Scene.report(3, SwarmState.BROKEN, null))
                 .leader(Nodes.of(nodes));
-    }
-
-    private static Scene scene(String nodes) {
-        return scene(ManagersConfig.defaults().mode(), RejoinMode.AUTO, nodes);
     }
 
     private static String plan(Scene scene) {
@@ -84,16 +78,13 @@ class OldEntriesTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            REPAIR,  AUTO, GUARDED, change-under-way,  demote m3 rejoining
-            ON,      AUTO, GUARDED, change-under-way,  demote m3 rejoining
-            OFF,     AUTO, GUARDED, would-lose-quorum, refuse managers-off
-            OBSERVE, AUTO, GUARDED, would-lose-quorum, would-demote m3 rejoining
-            REPAIR,  AUTO, OBSERVE, would-lose-quorum, would-demote m3 rejoining
-            REPAIR,  OFF,  GUARDED, would-lose-quorum, nothing-to-do as-it-should-be
+            AUTO, GUARDED, change-under-way,  demote m3 rejoining
+            AUTO, OBSERVE, would-lose-quorum, would-demote m3 rejoining
+            OFF,  GUARDED, would-lose-quorum, nothing-to-do as-it-should-be
             """)
     void ofThreeTheFormerEntryLeavesRaftFirstWhoeverDemotesIt(
-            MaintenanceMode mode, RejoinMode rejoin, HealMode policy, String answer, String plan) {
-        Scene scene = scene(mode, rejoin, "L1 M2 g3").tell(new Observation.PolicySet(policy));
+            RejoinMode rejoin, HealMode policy, String answer, String plan) {
+        Scene scene = scene("L1 M2 g3").rejoin(rejoin).tell(new Observation.PolicySet(policy));
         assertThat(ask(scene, "a3", ASKS)).isEqualTo(answer);
         assertThat(plan(scene)).isEqualTo(plan);
         scene.leader(Nodes.of("L1 M2 w3")).restart().pass(20);
@@ -156,19 +147,16 @@ class OldEntriesTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            REPAIR, L1 M2 g3,  29, nothing-to-do as-it-should-be
-            REPAIR, L1 M2 g3,  30, demote m3 old-entry
-            OFF,    L1 M2 g3,  30, refuse managers-off
-            REPAIR, L1 M2 w3,  30, remove m3 old-entry
-            REPAIR, L1 M2 o3,  30, remove m3 old-entry
-            REPAIR, L1 M2 M3, 600, nothing-to-do as-it-should-be
-            REPAIR, L1 M2 g4, 600, nothing-to-do as-it-should-be
-            REPAIR, L1 M2 w4, 600, nothing-to-do as-it-should-be
+            L1 M2 g3,  29, nothing-to-do as-it-should-be
+            L1 M2 g3,  30, demote m3 old-entry
+            L1 M2 w3,  30, remove m3 old-entry
+            L1 M2 o3,  30, remove m3 old-entry
+            L1 M2 M3, 600, nothing-to-do as-it-should-be
+            L1 M2 g4, 600, nothing-to-do as-it-should-be
+            L1 M2 w4, 600, nothing-to-do as-it-should-be
             """)
-    void theOldEntryGoesOnceItIsDownAndTheNewOneIsReady(MaintenanceMode mode, String nodes, int seconds, String plan) {
-        assertThat(plan(lists(scene(mode, RejoinMode.AUTO, nodes), nodes, successor())
-                        .pass(seconds)))
-                .isEqualTo(plan);
+    void theOldEntryGoesOnceItIsDownAndTheNewOneIsReady(String nodes, int seconds, String plan) {
+        assertThat(plan(lists(scene(nodes), nodes, successor()).pass(seconds))).isEqualTo(plan);
     }
 
     @Test

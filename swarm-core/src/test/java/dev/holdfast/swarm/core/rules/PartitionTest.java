@@ -10,7 +10,6 @@ import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -42,26 +41,20 @@ class PartitionTest {
     private boolean engineRuns = true;
     private boolean isManager = true;
     private String cluster = "c1";
-    private final Scene scene = Nodes.scene(ManagersConfig.MaintenanceMode.ON, 3, ManagersConfig.RejoinMode.AUTO)
-            .sensor(question -> switch (question) {
-                case Question.AskWitness(Witness witness) ->
-                    new Witness.Answer(
-                            witness,
-                            answering.contains(witness) ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT,
-                            "");
-                case Question.Port(Endpoint manager) ->
-                    portOpen || manager.host().equals("10.0.0.3")
-                            ? Reach.ANSWERS
-                            : hostAnswers ? Reach.HIDDEN : Reach.SILENT;
-                default -> null;
-            });
+    private final Scene scene = Nodes.scene().sensor(question -> switch (question) {
+        case Question.AskWitness(Witness witness) ->
+            new Witness.Answer(
+                    witness, answering.contains(witness) ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT, "");
+        case Question.Port(Endpoint manager) ->
+            portOpen || manager.host().equals("10.0.0.3") ? Reach.ANSWERS : hostAnswers ? Reach.HIDDEN : Reach.SILENT;
+        default -> null;
+    });
 
     private boolean hasRivalAfter(int seconds) {
         Settings old = scene.world().settings();
         scene.tell(new Observation.Configured(
                 Nodes.with(old.swarm(), "heal", Nodes.with(old.heal(), "witnesses", witnesses))
-                        .withMode(mode),
-                old.managers()));
+                        .withMode(mode)));
         SwarmSnapshot seen = new Scene()
                 .leader(Nodes.of("M1 L3 W4 " + (!isManager ? "w2" : followsLeader ? "M2" : "g2")))
                 .world()
@@ -93,7 +86,6 @@ class PartitionTest {
         split();
         assertThat(ManagerFindings.of(scene.master().world())).isEmpty();
         assertThat(hasRivalAfter(400)).isTrue();
-        assertThat(Nodes.words(scene.plan(Rules.MANAGERS))).isEqualTo("refuse witness-silent");
         assertThat(ManagerFindings.of(scene.world()))
                 .extracting(Finding::code)
                 .containsExactly(Code.CHANGES_MAY_BE_DROPPED);

@@ -14,9 +14,8 @@ import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.ManagersConfig;
-import dev.holdfast.swarm.core.config.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
@@ -47,7 +46,7 @@ class RejoinTest {
 
     private final List<Question.WayBack> asked = new ArrayList<>();
     private Optional<Plan> wayBack = Optional.empty();
-    private final Scene scene = Nodes.scene(ManagersConfig.defaults().mode(), 3, RejoinMode.AUTO)
+    private final Scene scene = Nodes.scene()
             .fact(new Question.Setup(), new ApiReply.Ok<>(NodeSetup.DEFAULTS))
             .fact(new Question.NewAddress("10.0.0.1"), Optional.empty())
             .fact(new Question.Inventory(), new ApiReply.Ok<>(NOTHING))
@@ -91,11 +90,6 @@ class RejoinTest {
 
     private void engineWith(String component, Object value) {
         scene.engine(Nodes.with(scene.world().engine().snapshot(), component, value));
-    }
-
-    private void mode(RejoinMode mode) {
-        scene.tell(new Observation.Configured(
-                scene.world().settings().swarm(), Nodes.with(ManagersConfig.defaults(), "rejoin", mode)));
     }
 
     private String after(int seconds) {
@@ -240,14 +234,14 @@ class RejoinTest {
         assertThat(after(120)).isEqualTo("refuse " + reason);
         scene.fact(new Question.Inventory(), new ApiReply.Refused<>(503, ""));
         assertThat(after(120)).isEqualTo("refuse inventory-unknown");
-        mode(RejoinMode.FORCE);
+        scene.rejoin(RejoinMode.FORCE);
         assertThat(after(120)).isEqualTo("leave stale-fork");
     }
 
     @Test
     void aForkThatLosesItsLeaderWaitsAnew() {
         given(SwarmState.HAS_LEADER, Kind.LIMBO, 0, 1);
-        mode(RejoinMode.FORCE);
+        scene.rejoin(RejoinMode.FORCE);
         scene.pass(200).engine(SwarmState.ELECTING);
         assertThat(after(119)).isEqualTo("wait grace");
     }
@@ -268,7 +262,7 @@ class RejoinTest {
             scene.hears(Nodes.sees("a4", 4, leader, epoch));
         }
         assertThat(after(120)).isEqualTo(yields ? "leave second-fork" : "refuse forks-of-equal-age");
-        mode(RejoinMode.FORCE);
+        scene.rejoin(RejoinMode.FORCE);
         scene.fact(new Question.Inventory(), new ApiReply.Ok<>(WEB));
         assertThat(after(120)).isEqualTo("refuse forks-of-equal-age");
         scene.fact(new Question.Inventory(), new ApiReply.Ok<>(NOTHING)).leader(Nodes.of("L1 M3"));
@@ -302,7 +296,7 @@ class RejoinTest {
         given(SwarmState.WORKER, Kind.LIMBO, 0, 0);
         switch (reason) {
             case LIMBO -> scene.tell(new Observation.PolicySet(HealMode.OBSERVE));
-            case REJOIN_OFF -> mode(RejoinMode.OFF);
+            case REJOIN_OFF -> scene.rejoin(RejoinMode.OFF);
             case LIMIT_REACHED -> {
                 for (int i = 0; i < 3; i++) {
                     scene.did(
@@ -436,7 +430,7 @@ class RejoinTest {
         does("abort-join rejoining", Result.SUCCESS);
         engine(SwarmState.INACTIVE, "");
         assertThat(after(0)).isEqualTo("join rejoining");
-        mode(RejoinMode.OFF);
+        scene.rejoin(RejoinMode.OFF);
         assertThat(after(0)).isEqualTo("refuse rejoin-off");
     }
 
