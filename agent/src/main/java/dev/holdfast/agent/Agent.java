@@ -9,6 +9,7 @@ import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cluster.ClusterHost;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.commands.ControlCommands;
+import dev.holdfast.agent.config.AlertsConfig;
 import dev.holdfast.agent.config.ConfigHostChecks;
 import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.agent.config.ConfigSupplier;
@@ -32,11 +33,13 @@ import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.agent.notify.EventPublisher;
 import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.agent.notify.NotifyHooks;
+import dev.holdfast.agent.schedule.Scheduler;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.HoldfastVersion;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.track.Trackers;
+import dev.holdfast.agent.views.ClusterMonitor;
 import dev.holdfast.agent.views.HttpPages;
 import dev.holdfast.agent.views.StatusPageFeed;
 import dev.holdfast.agent.views.StatusViews;
@@ -112,7 +115,8 @@ public final class Agent {
     private final RunDir runDir;
     private final Path stateDir;
     private final NotifyHooks notifier = new NotifyHooks(this::scriptsMayForce);
-    private final Alerts alerts = new Alerts();
+    private final Scheduler scheduler = new Scheduler();
+    private final Alerts alerts;
     private final EventPublisher events = new EventPublisher();
     private final Recorder history;
     private final MasterStateTracker mastership = new MasterStateTracker();
@@ -154,9 +158,10 @@ public final class Agent {
         this.runDir = runDir;
         this.stateDir = stateDir;
         this.probes = new FirewallProbes(() -> this.config, swarmPolls::latest);
-        this.history = new Recorder(stateDir, () -> this.config.node(), this::otherAgents, alerts::send);
+        this.history = new Recorder(stateDir, () -> this.config.node(), this::otherAgents, scheduler);
+        this.alerts = new Alerts(history, scheduler);
         this.views = new StatusViews(this::status, () -> this.config, this::otherAgents, this::members, history);
-        this.statusFeed = new StatusPageFeed(views);
+        this.statusFeed = new StatusPageFeed(views, scheduler);
         this.streams = new ServerSentEvents(statusFeed);
         this.pages = new HttpPages(views, statusFeed, () -> this.config, this::isAlive, () -> applied);
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, this::scriptsMayForce);
@@ -260,9 +265,13 @@ public final class Agent {
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);
         history.start();
-        views.start();
+        new ClusterMonitor(views, history, alerts)
+                .start(scheduler, () -> config.vrrp().isBusy());
         checkHost(loaded);
-        source.start(Path.of(loaded.positions().file()), () -> config.vrrp().isBusy());
+        source.start(
+                scheduler,
+                Path.of(loaded.positions().file()),
+                () -> config.vrrp().isBusy());
     }
 
     private void applySwarmAndPeers(HoldfastConfig wanted) {
@@ -316,6 +325,10 @@ public final class Agent {
             // VRRP works without the folder. The parts that need it report their own errors.
             LOG.warn("{}", e.getMessage());
         }
+    }
+
+    Scheduler scheduler() {
+        return scheduler;
     }
 
     /** Whether no instance sends more than one advert a second. */
@@ -402,7 +415,8 @@ public final class Agent {
      */
     public synchronized void stop() {
         LOG.info("Leaving");
-        source.close();
+        // A host that is leaving no longer speaks for the cluster.
+        alerts.apply(AlertsConfig.OFF);
         trackers.close();
         // An agent that is stopping must not force a Swarm.
         swarm.close();
@@ -415,14 +429,13 @@ public final class Agent {
             LOG.error("The engine did not stop cleanly: {}", e.getMessage());
         }
         applied = false;
-        views.close();
         history.close();
+        scheduler.close();
         try {
             notifier.close(STOP_HOOKS_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        alerts.close();
         events.close();
         statusFeed.close();
         if (http != null) {
@@ -480,7 +493,6 @@ public final class Agent {
         return switch (request) {
             case PeerRequest.Status status -> views.answer(status);
             case PeerRequest.Notes notes -> history.answer(notes);
-            case PeerRequest.Announce event -> history.answer(event);
             case PeerRequest.Probe probe -> probes.answer(probe);
             default ->
                 swarm.healer().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED, "");
@@ -535,7 +547,8 @@ public final class Agent {
                             LogSetup.dropped(),
                             events.fifoLost(),
                             isHttpOpen(),
-                            streams.refusals()),
+                            streams.refusals(),
+                            scheduler.failing()),
                     instances.get().stream()
                             .filter(vrrp -> ServiceRouters.isOne(vrrp.spec().name()))
                             .toList()));

@@ -48,7 +48,7 @@ final class AgentSignalLoop {
         StartCache.warningIfUnused(
                         Path.of(System.getProperty("java.library.path", "")), System.getProperty("java.vm.info", ""))
                 .ifPresent(LOG::warn);
-        HeapTrimmer.start(agent::advertisesSlowly);
+        HeapTrimmer.start(agent.scheduler(), agent::advertisesSlowly);
         SystemdNotifier systemd =
                 SystemdNotifier.of(System.getenv(), ProcessHandle.current().pid());
         try (SystemdWatchdog watchdog =

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("soak")
 @Execution(ExecutionMode.CONCURRENT)
 class AlertsTest {
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration SOON = Duration.ofSeconds(150);
     private static final Duration QUIET = Duration.ofSeconds(12);
     private static final String FILE = "holdfast.conf";
     private static final String SECRET = "hush";
@@ -121,24 +121,20 @@ class AlertsTest {
         assertThat(b.host().exec("stat", "-c", "%a", FILE)).isEqualTo("600\n");
         assertThat(c.tryCommand("alerts", "test").orThrow().err()).isEmpty();
         Await.holdsFor(
-                "no host to be lost", QUIET, () -> ntfy.messages("host-lost").isEmpty());
-        int moves = ntfy.messages("address-moved").size();
+                "no host to be lost", QUIET, () -> ntfy.messages("problem").isEmpty());
 
         a.process().signal("KILL");
-        ntfy.await("host-lost", 1);
-        ntfy.await("address-moved", moves + 1);
+        ntfy.await("problem", 1);
 
         // The receiver is away while the host returns.
         ntfy.host().link().cut();
         a.restart();
         Await.until("a failed attempt", SOON, () -> b.cluster().toString().contains("alerts-failing"));
         ntfy.host().link().mend();
-        ntfy.await("host-back", 1);
-        ntfy.await("address-moved", moves + 2);
+        ntfy.await("resolved", 1);
         Await.holdsFor("no second message", QUIET, () -> {
-            assertThat(ntfy.messages("host-lost")).hasSize(1);
-            assertThat(ntfy.messages("host-back")).hasSize(1);
-            assertThat(ntfy.messages("address-moved")).hasSize(moves + 2);
+            assertThat(ntfy.messages("problem")).hasSize(1);
+            assertThat(ntfy.messages("resolved")).hasSize(1);
             return true;
         });
     }
@@ -166,7 +162,7 @@ class AlertsTest {
         assertThat(a.tryCommand("status", "--check", "--json").exit()).isOne();
         assertThat(a.tryCommand("status", "--check", "localhost").exit()).isZero();
         assertThat(a.command("status")).contains("double quotes");
-        ntfy.await("error", 1);
+        ntfy.await("problem", 1);
 
         // This host does not trust the server.
         b.reload(good + ntfy.keys());

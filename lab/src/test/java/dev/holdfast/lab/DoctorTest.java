@@ -142,6 +142,7 @@ class DoctorTest {
                 .lines()
                 .filter(line -> line.contains("do not reach")
                         || line.startsWith("not measured")
+                        || line.endsWith("[host-not-joined]")
                         || line.endsWith("[host-silent]"))
                 .map(line -> line.replaceAll("^error: [^(]*(?=\\()| \\[.*]$", ""))
                 .sorted()

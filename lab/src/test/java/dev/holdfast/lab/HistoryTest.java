@@ -40,20 +40,13 @@ class HistoryTest {
                 1L);
     }
 
-    private static AgentProcess withAlerts(AgentCluster cluster, Host host) {
-        return cluster.add(
-                host,
-                "holdfast.alerts.command = [\"/bin/sh\", \"-c\", \"printenv HOLDFAST_TEXT >> %s\"]\n"
-                        .formatted(host.write("sent", "")));
-    }
-
     @Test
     void allHostsTellTheSameStoryAlsoAfterAPowerLoss(Lab lab) {
         AgentCluster cluster = new AgentCluster();
         AgentProcess a = cluster.add(lab.host("a"), "");
         lab.awaitSoleHolder(a.host(), AgentCluster.VIP, SOON);
-        AgentProcess b = withAlerts(cluster, lab.host("b"));
-        AgentProcess c = withAlerts(cluster, lab.host("c"));
+        AgentProcess b = cluster.add(lab.host("b"), "");
+        AgentProcess c = cluster.add(lab.host("c"), "");
         List<AgentProcess> all = List.of(a, b, c);
         all.forEach(agent -> awaitLines(a, "agent-started agent/" + agent.host().name(), 1));
         awaitSameStory(all);
@@ -75,14 +68,14 @@ class HistoryTest {
                         "ended without a stop",
                         "a is back, after");
 
-        // Each side of a cut tells what it saw.
+        // A host that is cut off takes the address, but no client sees that.
         c.host().link().cut();
         awaitLines(b, "host-lost host/c", 1);
         awaitLines(c, "host-lost alone/c", 1);
         c.host().link().mend();
         awaitLines(b, "host-back alone/c", 1);
         awaitLines(c, "host-back host/c", 1);
-        Await.until("c to give way", SOON, () -> a.command("history").contains("c leaves"));
+        assertThat(b.command("history")).contains("c is cut off").doesNotContain("c takes");
         awaitSameStory(all);
 
         List<String> before = lines(a);
@@ -93,10 +86,5 @@ class HistoryTest {
         awaitSameStory(all);
         assertThat(lines(c)).startsWith(before.toArray(String[]::new));
         assertThat(c.json("history", "--json").path("events").size()).isGreaterThan(before.size());
-        // Host a has no alerts, so the others send its events.
-        assertThat(b.host().read("sent") + c.host().read("sent"))
-                .containsOnlyOnce("a is lost")
-                .containsOnlyOnce("a is back")
-                .containsOnlyOnce("c is lost");
     }
 }

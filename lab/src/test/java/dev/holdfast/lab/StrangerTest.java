@@ -135,7 +135,7 @@ class StrangerTest {
         });
     }
 
-    private static byte[] advert(Host from, JsonNode instance, int priority) {
+    static byte[] advert(Host from, JsonNode instance, int priority) {
         int version = instance.path("version").asInt();
         ByteBuffer advert = ByteBuffer.allocate(version == 2 ? 20 : 12)
                 .put(new byte[] {

@@ -61,7 +61,7 @@ class ViewsAgreeTest {
         Host hostA = lab.host("a");
         Host hostB = lab.host("b");
         AgentProcess b = AgentProcess.start(hostB, config(hostB, 100, "priorities { a = 200, b = 100 }"));
-        assertAllViewsSay(List.of(b), "host-silent", "nobody-takes-over");
+        assertAllViewsSay(List.of(b), "host-not-joined", "nobody-takes-over");
 
         AgentProcess a = AgentProcess.start(hostA, config(hostA, 200, ""));
         assertAllViewsSay(List.of(b, a));

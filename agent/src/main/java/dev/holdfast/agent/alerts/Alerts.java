@@ -2,18 +2,23 @@ package dev.holdfast.agent.alerts;
 
 import dev.holdfast.agent.config.AlertsConfig;
 import dev.holdfast.agent.history.Event;
+import dev.holdfast.agent.history.Recorder;
+import dev.holdfast.agent.schedule.Scheduler;
 import dev.holdfast.agent.status.AlertStatus;
-import java.time.Duration;
+import dev.holdfast.agent.status.ClusterReport;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Sends messages to the receivers of this host. One that fails holds up neither the agent nor the other. */
-public final class Alerts implements AutoCloseable {
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
+public final class Alerts {
+    private static final Logger LOG = LoggerFactory.getLogger(Alerts.class);
 
     /**
      * The result of a test for one receiver.
@@ -26,8 +31,13 @@ public final class Alerts implements AutoCloseable {
     /** The result of {@code alerts test}. */
     public record Trials(List<Trial> trials) {}
 
-    private final Outbox webhook = new Outbox(Outbox.Limits.USUAL);
-    private final Outbox program = new Outbox(Outbox.Limits.USUAL);
+    private final Notifier webhook;
+    private final Notifier program;
+
+    public Alerts(Recorder history, Scheduler scheduler) {
+        webhook = new Notifier("alerts-url", history, scheduler);
+        program = new Notifier("alerts-command", history, scheduler);
+    }
 
     /** Sets the receivers, at the start and at each reload. */
     public void apply(AlertsConfig config) {
@@ -35,29 +45,57 @@ public final class Alerts implements AutoCloseable {
         program.apply(config.program());
     }
 
-    /** Queues a message and returns at once: false if this host has no receiver. */
-    public boolean send(Event event) {
+    /**
+     * Takes the cluster's latest status, every few seconds. Never blocks.
+     *
+     * @param linkDown whether all interfaces that VRRP uses on this host are down
+     */
+    public void update(ClusterReport report, boolean linkDown) {
+        ClusterState cluster = new ClusterState(report, linkDown);
+        webhook.update(cluster);
+        program.update(cluster);
+    }
+
+    /** Returns whether no message is in preparation, so that an older status will do. */
+    public boolean isIdle() {
+        return webhook.isIdle() && program.isIdle();
+    }
+
+    /** Makes one attempt, in the background, to tell a URL that it has been replaced. Only one host should call this. */
+    public void tellFormerReceiver(AlertsConfig.Webhook former, String host, String text) {
         Message message = new Message(
-                event.kind().label(), event.kind().level(), event.key(), event.text(), event.at(), event.host());
-        webhook.add(message);
-        program.add(message);
-        return status().enabled();
+                Message.Kind.NOTICE,
+                Event.Level.WARNING,
+                "Messages no longer come here",
+                text,
+                List.of(),
+                Instant.now(),
+                host);
+        Thread.ofVirtual().name("alerts-former").start(() -> {
+            try {
+                webhook.deliver(former, message)
+                        .ifPresent(why -> LOG.warn("The former alert URL was not told of the change: {}", why));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
     }
 
     /** Tries each receiver once, and waits for it. */
     public Trials test(String host) throws InterruptedException {
         Message message = new Message(
-                "test",
+                Message.Kind.TEST,
                 Event.Level.INFO,
-                host,
+                "Test from Holdfast",
                 "This is a test. Messages from " + host + " reach you.",
+                List.of(),
                 Instant.now(),
                 host);
         List<Trial> trials = new ArrayList<>();
-        for (Outbox outbox : List.of(webhook, program)) {
-            AlertsConfig.Receiver receiver = outbox.receiver().orElse(null);
+        for (Notifier notifier : List.of(webhook, program)) {
+            AlertsConfig.Receiver receiver = notifier.receiver().orElse(null);
             if (receiver != null) {
-                Optional<Failure> failure = outbox.deliver(receiver, message);
+                Optional<Failure> failure = notifier.deliver(receiver, message);
                 trials.add(new Trial(
                         receiver.toString(),
                         failure.map(Failure::toString).orElse(""),
@@ -74,20 +112,10 @@ public final class Alerts implements AutoCloseable {
         Map<String, String> failing = new TreeMap<>(one.failing());
         failing.putAll(other.failing());
         return new AlertStatus(
-                one.enabled() || other.enabled(),
+                Stream.concat(one.receivers().stream(), other.receivers().stream())
+                        .toList(),
                 one.delivered() + other.delivered(),
                 one.failed() + other.failed(),
-                one.dropped() + other.dropped(),
                 failing);
-    }
-
-    @Override
-    public void close() {
-        try {
-            webhook.close(STOP_TIMEOUT);
-            program.close(STOP_TIMEOUT);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -13,20 +13,21 @@ import dev.holdfast.config.text.Durations;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
 import java.net.Proxy;
+import java.net.Socket;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -44,10 +45,29 @@ final class Delivery {
     /** {@return empty if the receiver has taken the message} */
     static Optional<Failure> attempt(AlertsConfig.Receiver receiver, Message message, Duration timeout)
             throws InterruptedException {
-        FutureTask<Optional<Failure>> task = new FutureTask<>(() -> switch (receiver) {
+        return within(timeout, () -> switch (receiver) {
             case Webhook webhook -> post(webhook, message);
             case Program program -> run(program, message, timeout);
         });
+    }
+
+    /** Checks that a webhook accepts connections, without sending anything. A command cannot be checked, so it passes. */
+    static Optional<Failure> probe(AlertsConfig.Receiver receiver, Duration timeout) throws InterruptedException {
+        if (!(receiver instanceof Webhook(URI url, var _))) {
+            return Optional.empty();
+        }
+        return within(timeout, () -> {
+            try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+                socket.connect(new InetSocketAddress(
+                        url.getHost(), url.getPort() < 0 ? url.toURL().getDefaultPort() : url.getPort()));
+                return Optional.empty();
+            }
+        });
+    }
+
+    private static Optional<Failure> within(Duration timeout, Callable<Optional<Failure>> call)
+            throws InterruptedException {
+        FutureTask<Optional<Failure>> task = new FutureTask<>(call);
         Thread.ofVirtual().name("alert").start(task);
         try {
             return task.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
@@ -77,18 +97,18 @@ final class Delivery {
         HttpURLConnection http = open(webhook.url());
         http.setRequestProperty("Content-Type", "application/json");
         String body = switch (webhook.format()) {
-            case JSON -> JsonCodec.write(message);
+            case JSON -> JsonCodec.verbatim(message);
             case SLACK ->
-                JsonCodec.write(new Slack(message.line(Instant.now())
+                JsonCodec.verbatim(new Slack(message.whole()
                         .replace("&", "&amp;")
                         .replace("<", "&lt;")
                         .replace(">", "&gt;")));
             case NTFY -> {
                 http.setRequestProperty("Content-Type", "text/plain; charset=utf-8");
                 http.setRequestProperty("X-Title", message.title());
-                http.setRequestProperty("X-Tags", message.kind());
+                http.setRequestProperty("X-Tags", message.kind().label());
                 http.setRequestProperty("X-Priority", message.level() == Event.Level.ERROR ? "high" : "default");
-                yield message.body(Instant.now());
+                yield message.text();
             }
         };
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
@@ -99,12 +119,10 @@ final class Delivery {
                 out.write(bytes);
             }
             int status = http.getResponseCode();
-            // Not 404: a proxy says that while the service behind it is down.
-            Reason reason = Set.of(400, 413, 422).contains(status) ? Reason.REJECTED : Reason.HTTP_STATUS;
             return status / 100 == 2
                     ? Optional.empty()
                     : Optional.of(new Failure(
-                            reason,
+                            Reason.HTTP_STATUS,
                             status < 0 ? "the answer is not HTTP" : "the receiver answers with status " + status));
         } finally {
             http.disconnect();
@@ -135,18 +153,20 @@ final class Delivery {
 
     private static Optional<Failure> run(Program program, Message message, Duration timeout)
             throws InterruptedException {
-        // The line begins with our own words, because mail takes a leading ~ for a command.
+        // The mail program takes a line that begins with ~ for a command.
         ScriptRunner.Input input = new ScriptRunner.Input(
-                message.line(Instant.now()) + "\n",
+                message.whole().replace("\n~", "\n ~") + "\n",
                 Map.of(
                         "HOLDFAST_KIND",
-                        message.kind(),
+                        message.kind().label(),
                         "HOLDFAST_LEVEL",
                         message.level().label(),
+                        "HOLDFAST_TITLE",
+                        message.title(),
                         "HOLDFAST_TEXT",
                         message.text(),
                         "HOLDFAST_JSON",
-                        JsonCodec.write(message)));
+                        JsonCodec.verbatim(message)));
         List<ScriptResult> results = new ArrayList<>();
         ScriptRunner.run(program.command(), input, Optional.empty(), program.writers(), false, timeout, results::add);
         return results.stream()

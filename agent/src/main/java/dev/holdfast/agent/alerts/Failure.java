@@ -16,8 +16,6 @@ record Failure(Reason reason, String text, List<String> output) {
         TLS,
         TIMEOUT,
         HTTP_STATUS,
-        /** The receiver will never take this message, but may take the next. */
-        REJECTED,
         COMMAND_FAILED
     }
 

@@ -2,47 +2,45 @@ package dev.holdfast.agent.alerts;
 
 import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.text.Printable;
-import java.time.Duration;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.util.List;
 
 /**
- * One message. The names are those of the JSON, as in the history.
+ * One message. The names are those of the JSON.
  *
- * @param kind what kind of thing has happened
- * @param key the same for the beginning and the end of one thing
- * @param at when it happened
- * @param host who did or saw it
+ * @param title what has happened
+ * @param text what clients notice, what Holdfast will do, and what the reader should do
+ * @param problems the keys of the open problems
+ * @param host the sender
  */
-record Message(String kind, Event.Level level, String key, String text, Instant at, String host) {
-    private static final Duration LATE = Duration.ofMinutes(1);
+record Message(
+        Kind kind, Event.Level level, String title, String text, List<String> problems, Instant at, String host) {
+    private static final int MAX_TITLE = 120;
 
-    /** The texts may be another host's. */
+    /** Discord, the strictest of the receivers, takes 2,000 characters. */
+    private static final int MAX_TEXT = 1_800;
+
+    /** Why a message is sent. */
+    enum Kind implements LabelledEnum {
+        PROBLEM,
+        RESOLVED,
+        NOTICE,
+        TEST
+    }
+
+    /** Filters the texts, because parts of them come from other hosts. */
     Message {
-        key = Printable.shortLine(key);
-        text = Printable.shortLine(text);
-        host = Printable.shortLine(host);
+        title = Printable.line(truncate(title, MAX_TITLE));
+        text = Printable.lines(truncate(text, MAX_TEXT));
     }
 
-    String title() {
-        return "Holdfast on " + host;
+    static String truncate(String text, int length) {
+        return text.length() <= length ? text : text.substring(0, length - 3) + "...";
     }
 
-    /**
-     * Chats show when a message arrived, so a late one names its own time. It only points to the remedy, which may be wrong by the time
-     * somebody reads it.
-     */
-    String body(Instant now) {
-        String when = now.isBefore(at.plus(LATE)) ? "" : " (at " + at.truncatedTo(ChronoUnit.SECONDS) + ")";
-        return text
-                + when
-                + switch (level) {
-                    case ERROR, WARNING -> ". For what to do, run holdfast status on " + host + ".";
-                    case INFO, OK -> "";
-                };
-    }
-
-    String line(Instant now) {
-        return title() + ": " + body(now);
+    /** Returns title and text together, for receivers that have no field for a title. */
+    String whole() {
+        return "Holdfast: " + title + "\n" + text;
     }
 }

@@ -1,17 +1,17 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.agent.schedule.Scheduler;
 import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Knows whether the configuration on disk is valid, because the next start depends on it. It applies nothing. */
-public final class ConfigWatch implements AutoCloseable {
+public final class ConfigWatch {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigWatch.class);
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
@@ -20,7 +20,8 @@ public final class ConfigWatch implements AutoCloseable {
 
     private final ConfigSupplier source;
     private volatile Optional<String> fault = Optional.empty();
-    private @Nullable Thread thread;
+    private long lastModified;
+    private long rounds;
 
     public ConfigWatch(ConfigSupplier source) {
         this.source = source;
@@ -48,26 +49,18 @@ public final class ConfigWatch implements AutoCloseable {
      *
      * @param busy whether there are so many adverts that the garbage of a needless reading could delay them
      */
-    public void start(Path file, BooleanSupplier busy) {
+    public void start(Scheduler scheduler, Path file, BooleanSupplier busy) {
         if (Files.isRegularFile(file)) {
-            long modified = file.toFile().lastModified();
-            thread = Thread.ofPlatform().daemon().name("config-watch").start(() -> watch(file, modified, busy));
+            lastModified = file.toFile().lastModified();
+            scheduler.every("config-watch", () -> INTERVAL, () -> poll(file, busy));
         }
     }
 
-    private void watch(Path file, long modifiedAtStart, BooleanSupplier busy) {
-        long seen = modifiedAtStart;
-        try {
-            for (long round = 1; ; round++) {
-                Thread.sleep(INTERVAL);
-                long modified = file.toFile().lastModified();
-                if (modified != seen || (round % ROUNDS_PER_READ == 0 && !busy.getAsBoolean())) {
-                    seen = modified;
-                    check();
-                }
-            }
-        } catch (InterruptedException e) {
-            // The agent stops.
+    private void poll(Path file, BooleanSupplier busy) {
+        long modified = file.toFile().lastModified();
+        if (modified != lastModified || (++rounds % ROUNDS_PER_READ == 0 && !busy.getAsBoolean())) {
+            lastModified = modified;
+            check();
         }
     }
 
@@ -79,13 +72,6 @@ public final class ConfigWatch implements AutoCloseable {
             if (wasValid) {
                 LOG.warn("The configuration on disk is wrong, so the next start would fail: {}", fault.orElse(""));
             }
-        }
-    }
-
-    @Override
-    public void close() {
-        if (thread != null) {
-            thread.interrupt();
         }
     }
 }

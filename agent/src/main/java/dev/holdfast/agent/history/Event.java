@@ -37,11 +37,13 @@ public record Event(Instant at, Kind kind, String key, String host, String text)
         FORCED(Level.WARNING),
         /** The managers that a force threw out vote again. */
         MANAGERS_BACK(Level.OK),
+        /** A one-off announcement, such as a changed setting. */
+        NOTICE(Level.INFO),
         /** Any other call to Docker. */
         ACTED(Level.INFO),
         SERVICES_DOWN(Level.ERROR),
         SERVICES_BACK(Level.OK),
-        /** A warning that only a person can end. */
+        /** A warning that has lasted. */
         TO_DO(Level.WARNING),
         DONE(Level.OK),
         ERROR(Level.ERROR),

@@ -66,8 +66,15 @@ public record Move(
                 .or(() -> move.other.map(IpAddress::toString))
                 .orElse("");
         if (move.taken) {
+            boolean failover = move.reason == TransitionReason.MASTER_DOWN && !other.isEmpty();
             return List.of(new Fact(
-                    Fact.Step.HAPPENS, Event.Kind.ADDRESS_MOVED, key, self + " takes " + what + move.from(other), age));
+                    Fact.Step.HAPPENS,
+                    Event.Kind.ADDRESS_MOVED,
+                    key,
+                    self + " takes " + what + move.from(other),
+                    age,
+                    failover ? move.silence : Duration.ZERO,
+                    null));
         }
         List<Fact> facts = new ArrayList<>();
         String failing = move.failing.get();

@@ -9,7 +9,7 @@ import java.util.stream.LongStream;
  * A fact as it is stored and sent. It never changes.
  *
  * @param run a random name for one run of the host's agent
- * @param order when it was written, on the clock of the {@link Notebook}
+ * @param order when it was written, on the clock of the {@link EventLog}
  * @param written the same on the host's wall clock
  * @param clockSet how far that clock had been set since the run began
  */

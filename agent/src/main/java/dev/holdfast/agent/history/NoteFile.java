@@ -41,7 +41,7 @@ final class NoteFile {
                     new String(Objects.requireNonNullElse(folder.read(NAME), new byte[0]), StandardCharsets.UTF_8);
             lines = text.lines().count();
             saved = text.lines()
-                    .limit(2L * Notebook.MAX_NOTES)
+                    .limit(2L * EventLog.MAX_NOTES)
                     .flatMap(line -> parse(line).stream())
                     .toList();
         } catch (IOException e) {
@@ -67,7 +67,7 @@ final class NoteFile {
             if (Files.exists(directory) && directory.toFile().getFreeSpace() < MIN_FREE_BYTES) {
                 throw new IOException("the disk is full");
             }
-            if (failing || lines + fresh.size() > 2L * Notebook.MAX_NOTES) {
+            if (failing || lines + fresh.size() > 2L * EventLog.MAX_NOTES) {
                 folder.replace(NAME, (text(all) + "\n").getBytes(StandardCharsets.UTF_8));
                 lines = all.size();
             } else if (!fresh.isEmpty()) {

@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Turns what this host sees, look by look, into facts. It compares with the story, so a restart repeats nothing. No clock and no I/O. */
+/** Compares each snapshot with the event log and returns the new events, so a restart repeats nothing. Pure. */
 final class Observer {
-    /** A new agent needs so long to find all that the last one had found. */
-    private static final Duration FINDS_AGAIN = Duration.ofSeconds(90);
+    /** Grace period after a restart, before open problems count as resolved. */
+    private static final Duration RESTART_GRACE = Duration.ofSeconds(90);
 
     /** The notes of older calls may have been dropped. */
     private static final Duration CALL_IS_NEWS = Duration.ofHours(1);
@@ -36,53 +36,53 @@ final class Observer {
     }
 
     /** {@return what is new} */
-    List<Fact> look(Sight sight, Story story) {
+    List<Fact> look(HostSnapshot snapshot, Timeline timeline) {
         List<Fact> facts = new ArrayList<>();
         Map<Pending, Moment> waiting = new HashMap<>();
-        Map<String, Note> open = story.openOn(sight.self());
+        Map<String, Note> open = timeline.openOn(snapshot.self());
         begunInThisRun.retainAll(open.keySet());
-        for (Troubles.Change change : Troubles.changes(sight.withoutNewcomers(story), open)) {
+        for (ProblemDetector.Change change : ProblemDetector.changes(snapshot.withoutNewcomers(timeline), open)) {
             Fact fact = change.fact();
             Pending id = new Pending(fact.step(), fact.key(), fact.text().isEmpty());
-            Moment since = pending.getOrDefault(id, sight.now());
-            if (since.isWithin(change.hold(), sight.now()) || mayBeFoundAgain(change, sight.now())) {
+            Moment since = pending.getOrDefault(id, snapshot.now());
+            if (since.isWithin(change.hold(), snapshot.now()) || mayBeFoundAgain(change, snapshot.now())) {
                 waiting.put(id, since);
             } else {
-                facts.add(fact.age().isZero() ? fact.olderBy(sight.now().since(since)) : fact);
+                facts.add(fact.age().isZero() ? fact.olderBy(snapshot.now().since(since)) : fact);
                 begunInThisRun.add(fact.key());
             }
         }
         pending = waiting;
-        sight.world().ifPresent(world -> facts.addAll(newCalls(sight, world, story)));
+        snapshot.world().ifPresent(world -> facts.addAll(newCalls(snapshot, world, timeline)));
         return facts;
     }
 
-    private boolean mayBeFoundAgain(Troubles.Change change, Moment now) {
+    private boolean mayBeFoundAgain(ProblemDetector.Change change, Moment now) {
         return change.fact().step() == Fact.Step.ENDS
                 && !change.hold().isZero()
                 && !begunInThisRun.contains(change.fact().key())
-                && started.isWithin(FINDS_AGAIN, now);
+                && started.isWithin(RESTART_GRACE, now);
     }
 
     /** They come from the journal, which also has the call during which the last run died. */
-    private List<Fact> newCalls(Sight sight, World world, Story story) {
+    private List<Fact> newCalls(HostSnapshot snapshot, World world, Timeline timeline) {
         List<Fact> facts = new ArrayList<>();
         Set<String> recent = new HashSet<>();
         for (History.Entry entry : world.history().entries()) {
-            if (!entry.wasMade() || !entry.ended().isWithin(CALL_IS_NEWS, sight.now())) {
+            if (!entry.wasMade() || !entry.ended().isWithin(CALL_IS_NEWS, snapshot.now())) {
                 continue;
             }
             String key = entry.action().label() + "/" + Long.toHexString(entry.id());
             recent.add(key);
             if (!calls.contains(key)
-                    && story.notes().stream()
+                    && timeline.notes().stream()
                             .noneMatch(note -> note.fact().key().equals(key))) {
                 facts.add(new Fact(
                         Fact.Step.HAPPENS,
                         entry.action() == Action.FORCE ? Event.Kind.FORCED : Event.Kind.ACTED,
                         key,
-                        sentence(sight.self(), entry, world),
-                        sight.now().since(entry.begun())));
+                        sentence(snapshot.self(), entry, world),
+                        snapshot.now().since(entry.begun())));
             }
         }
         calls = recent;

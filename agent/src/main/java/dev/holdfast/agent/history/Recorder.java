@@ -1,5 +1,6 @@
 package dev.holdfast.agent.history;
 
+import dev.holdfast.agent.schedule.Scheduler;
 import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.api.Peers;
@@ -8,7 +9,6 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.host.HealClock;
@@ -18,18 +18,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
@@ -38,11 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the history. Each host notes what it does ({@link Move}) and sees ({@link Observer}). The hosts trade their notes ({@link Notebook}),
- * and each makes the same {@link Story} of them. Without news, nothing is written or sent.
- *
- * <p>A host trades its new notes with all that it hears, and only then asks whether one of them gives a line. By then it has every earlier
- * note, so exactly one host announces each event, without a leader. Only fresh notes are announced, so a restart repeats nothing.
+ * Keeps the history. Each host notes what it does ({@link Move}) and sees ({@link Observer}). The hosts trade their notes ({@link EventLog}),
+ * and each makes the same {@link Timeline} of them. Without news, nothing is written or sent.
  */
 public final class Recorder implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Recorder.class);
@@ -56,55 +51,52 @@ public final class Recorder implements AutoCloseable {
     private static final int MAX_MOVES = 1_024;
     private static final int MAX_MESSAGE_CHARACTERS = 128 << 10;
 
-    /** They explain other events, which are announced. */
-    private static final Set<Event.Kind> QUIET =
-            EnumSet.of(Event.Kind.AGENT_STARTED, Event.Kind.AGENT_STOPPED, Event.Kind.ADDRESS_RELEASED);
-
     private final Supplier<String> self;
     private final Supplier<Peers> peers;
-    private final Predicate<Event> announcer;
     private final NoteFile file;
     private final Moment started = HealClock.system().moment();
     private final Observer observer = new Observer(started);
 
     /** The boot clock counts on while the host is suspended, like the wall clock. */
-    private final Notebook notebook = new Notebook(
+    private final EventLog log = new EventLog(
             Long.toHexString(ThreadLocalRandom.current().nextLong()),
             () -> new Moment(BootClock.nanos(), Instant.now()));
 
     private final Queue<Move> moves = new LinkedBlockingQueue<>(MAX_MOVES);
-    private final AtomicReference<@Nullable Sight> sight = new AtomicReference<>();
-    private final Semaphore wake = new Semaphore(0);
-    private final Thread thread = Thread.ofVirtual().name("history").unstarted(this::run);
+    private final AtomicReference<@Nullable HostSnapshot> snapshot = new AtomicReference<>();
+    private final Scheduler.Job job;
+    private final CountDownLatch finished = new CountDownLatch(1);
 
     /** The hosts that have all notes of {@code shared}. */
     private final Set<String> upToDate = new HashSet<>();
 
-    private Story shared = notebook.story();
+    private Timeline shared = log.timeline();
+    private boolean loaded;
     private boolean writing;
+    private volatile boolean running;
     private volatile @Nullable Moment stopped;
 
-    /** @param announcer sends an event to people, without blocking; false if this host has no way to */
-    public Recorder(Path stateDir, Supplier<String> self, Supplier<Peers> peers, Predicate<Event> announcer) {
+    public Recorder(Path stateDir, Supplier<String> self, Supplier<Peers> peers, Scheduler scheduler) {
         this.file = new NoteFile(stateDir);
         this.self = self;
         this.peers = peers;
-        this.announcer = announcer;
+        this.job = scheduler.every("history", this::pause, this::run);
     }
 
     public void start() {
-        thread.start();
+        running = true;
+        job.wake();
     }
 
     /** {@return the events of all hosts, oldest first} */
     public List<Event> events() {
-        return notebook.story().events();
+        return log.timeline().events();
     }
 
     /** May be called on the event loop. */
     public void moved(Move move) {
         if (moves.offer(move)) {
-            wake.release();
+            job.wake();
         }
     }
 
@@ -113,46 +105,62 @@ public final class Recorder implements AutoCloseable {
      *
      * @param members the names of the other hosts
      */
-    public void look(List<String> members, Optional<Round> round, List<Finding> findings) {
-        sight.set(new Sight(
-                self.get(), HealClock.system().moment(), members, peers.get().hosts(), round, findings));
-        wake.release();
+    public void look(List<String> members, Optional<Round> round, List<Finding> findings, boolean linkDown) {
+        snapshot.set(new HostSnapshot(
+                self.get(), HealClock.system().moment(), members, peers.get().hosts(), round, findings, linkDown));
+        job.wake();
+    }
+
+    /**
+     * Announces something once, in the history and in a message. Any number of hosts may announce the same thing.
+     *
+     * @param key identifies the occurrence; further notices with this key are ignored
+     * @param text one sentence, without secrets
+     */
+    public void notice(String key, String text) {
+        write(Fact.notice(key, text));
+    }
+
+    /** Records a delivered message, so that no host repeats it. */
+    public void delivered(String receiver, Receipt receipt) {
+        write(Fact.delivered(receiver, receipt));
+    }
+
+    private void write(Fact fact) {
+        log.write(self.get(), List.of(fact));
+        job.wake();
+    }
+
+    /** Returns what a receiver has been told, and what has happened since. */
+    public AlertHistory alertHistory(String receiver) {
+        return log.alertHistory(receiver);
+    }
+
+    /** Returns whether the agent of that host is known to have run. */
+    public boolean knows(String host) {
+        return log.timeline().knows(host);
+    }
+
+    private Duration pause() {
+        return writing && moves.isEmpty() ? Scheduler.UNTIL_WOKEN : Duration.ofSeconds(1);
     }
 
     private void run() {
-        notebook.add(file.load());
-        try {
-            while (true) {
-                boolean last = stopped != null;
-                try {
-                    round(last);
-                } catch (RuntimeException e) {
-                    LOG.error("History: a round failed", e);
-                }
-                if (last) {
-                    return;
-                }
-                if (stopped == null) {
-                    boolean _ = wake.tryAcquire(1, writing && moves.isEmpty() ? TimeUnit.DAYS : TimeUnit.SECONDS);
-                }
-                wake.drainPermits();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private void round(boolean last) {
-        if (!writing && !last && !hasCaughtUp()) {
+        if (!running) {
             return;
         }
-        List<Note> written = notebook.write(self.get(), facts(last));
-        share();
-        for (Note note : written) {
-            notebook.story()
-                    .toldBy(note)
-                    .filter(event -> !QUIET.contains(event.kind()))
-                    .ifPresent(this::announce);
+        if (!loaded) {
+            loaded = true;
+            log.add(file.load());
+        }
+        boolean last = stopped != null;
+        if (writing || last || hasCaughtUp()) {
+            log.write(self.get(), facts(last));
+            share();
+        }
+        if (last) {
+            running = false;
+            finished.countDown();
         }
     }
 
@@ -165,7 +173,7 @@ public final class Recorder implements AutoCloseable {
 
     private List<Fact> facts(boolean last) {
         String host = self.get();
-        Sight seen = sight.getAndSet(null);
+        HostSnapshot seen = snapshot.getAndSet(null);
         Moment now = HealClock.system().moment();
         List<Fact> facts = new ArrayList<>();
         if (!writing) {
@@ -194,18 +202,18 @@ public final class Recorder implements AutoCloseable {
                     "Holdfast is stopped on " + host,
                     now.since(then)));
         } else if (seen != null) {
-            observer.look(seen, notebook.story()).forEach(fact -> facts.add(fact.olderBy(now.since(seen.now()))));
+            observer.look(seen, log.timeline()).forEach(fact -> facts.add(fact.olderBy(now.since(seen.now()))));
         }
         return facts;
     }
 
     /** Brings the disk and the other hosts up to date. */
     private void share() {
-        Story story = notebook.story();
-        if (!story.equals(shared)) {
-            shared = story;
+        Timeline timeline = log.timeline();
+        if (!timeline.equals(shared)) {
+            shared = timeline;
             upToDate.clear();
-            file.save(story.notes());
+            file.save(timeline.notes());
         }
         List<String> behind = present().filter(host -> !upToDate.contains(host)).toList();
         if (!behind.isEmpty()) {
@@ -222,36 +230,17 @@ public final class Recorder implements AutoCloseable {
     }
 
     private boolean exchange(String host) {
-        return notebook.exchange(letter -> peers.get().ask(host, new PeerRequest.Notes(document(letter)), TIMEOUT)
+        return log.exchange(letter -> peers.get().ask(host, new PeerRequest.Notes(document(letter)), TIMEOUT)
                         instanceof PeerReply.Notes(PeerReply.Document theirs)
-                ? read(theirs, Notebook.Letter.class)
+                ? read(theirs, EventLog.Letter.class)
                 : Optional.empty());
-    }
-
-    /** If this host can't reach people, the first other one that can does it. */
-    private void announce(Event event) {
-        boolean _ = announcer.test(event)
-                || present()
-                        .filter(upToDate::contains)
-                        .anyMatch(host -> peers.get().ask(host, new PeerRequest.Announce(document(event)), TIMEOUT)
-                                instanceof PeerReply.Done);
     }
 
     /** Answers another agent. What it brings is saved and passed on at the next look. */
     public PeerReply answer(PeerRequest.Notes request) {
-        return read(request.letter(), Notebook.Letter.class)
-                .<PeerReply>map(letter -> new PeerReply.Notes(document(notebook.answer(letter))))
+        return read(request.letter(), EventLog.Letter.class)
+                .<PeerReply>map(letter -> new PeerReply.Notes(document(log.answer(letter))))
                 .orElseGet(() -> new PeerReply.Refused(PeerRefusal.MALFORMED.label(), "the notes can't be read"));
-    }
-
-    /** Answers another agent. */
-    public PeerReply answer(PeerRequest.Announce request) {
-        return read(request.event(), Event.class)
-                        .filter(events()::contains)
-                        .filter(announcer)
-                        .isPresent()
-                ? new PeerReply.Done("")
-                : PeerReply.refused(Reason.DISABLED, "");
     }
 
     private static PeerReply.Document document(Record content) {
@@ -272,7 +261,7 @@ public final class Recorder implements AutoCloseable {
     /** Notes that the agent stops, while the channel is still open. The hand-over follows, so this waits only briefly. */
     public void stop() {
         stopped = HealClock.system().moment();
-        wake.release();
+        job.wake();
         await(TIMEOUT.dividedBy(8));
     }
 
@@ -284,7 +273,7 @@ public final class Recorder implements AutoCloseable {
 
     private void await(Duration limit) {
         try {
-            thread.join(limit.toMillis());
+            boolean _ = !running || finished.await(limit.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.jvm;
 
+import dev.holdfast.agent.schedule.Scheduler;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
@@ -8,24 +9,21 @@ public final class HeapTrimmer {
     private static final Duration INTERVAL = Duration.ofSeconds(20);
     private static final long MAX_GROWTH_BYTES = 2 << 20;
 
+    private long trimmedBytes;
+
     private HeapTrimmer() {}
 
     /** {@code mayPause} tells whether VRRP can bear a full collection, which takes up to a tenth of a second. */
-    public static void start(BooleanSupplier mayPause) {
-        Thread.ofVirtual().name("heap").start(() -> {
-            Runtime java = Runtime.getRuntime();
-            long trimmed = 0;
-            try {
-                while (true) {
-                    Thread.sleep(INTERVAL);
-                    if (java.totalMemory() > trimmed + MAX_GROWTH_BYTES && mayPause.getAsBoolean()) {
-                        System.gc();
-                        trimmed = java.totalMemory();
-                    }
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        });
+    public static void start(Scheduler scheduler, BooleanSupplier mayPause) {
+        HeapTrimmer trimmer = new HeapTrimmer();
+        scheduler.every("heap", () -> INTERVAL, () -> trimmer.trim(mayPause));
+    }
+
+    private void trim(BooleanSupplier mayPause) {
+        Runtime java = Runtime.getRuntime();
+        if (java.totalMemory() > trimmedBytes + MAX_GROWTH_BYTES && mayPause.getAsBoolean()) {
+            System.gc();
+            trimmedBytes = java.totalMemory();
+        }
     }
 }

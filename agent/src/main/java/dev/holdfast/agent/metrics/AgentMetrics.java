@@ -70,7 +70,6 @@ public final class AgentMetrics {
     }
 
     private synchronized String updateAndScrape() {
-        // The problems come first, because they may take a moment and the status must be fresh.
         Scrape scrape = new Scrape(betweenHosts.get(), source.get());
         updates.forEach(update -> update.accept(scrape));
         return registry.scrape();

@@ -25,11 +25,10 @@ final class ProcessMeters extends SnapshotMeters<AgentStatus> {
         counter(
                 registry,
                 "holdfast.alerts",
-                "Messages delivered, attempts that failed, and messages given up",
+                "Messages delivered, and attempts that failed",
                 status -> Stream.of(
                         row(status.alerts().delivered(), "result", "success"),
-                        row(status.alerts().failed(), "result", "failure"),
-                        row(status.alerts().dropped(), "result", "dropped")));
+                        row(status.alerts().failed(), "result", "failure")));
         counter(
                 registry,
                 "holdfast.http.refused",

@@ -99,6 +99,7 @@ public record AgentStatus(
      * @param fifoEventsLost transitions that nobody read from the FIFO in time
      * @param httpOpen whether HTTP listens
      * @param httpRefusals HTTP clients that did not get what they asked for, by reason; absent is zero
+     * @param failingTasks the periodic tasks whose last run threw an exception
      */
     public record ProcessCounters(
             long reloads,
@@ -107,7 +108,8 @@ public record AgentStatus(
             long fifoEventsLost,
 
             boolean httpOpen,
-            Map<HttpRefusal, Long> httpRefusals) {
+            Map<HttpRefusal, Long> httpRefusals,
+            List<String> failingTasks) {
         /** Copies the map. */
         public ProcessCounters {
             httpRefusals = Map.copyOf(httpRefusals);

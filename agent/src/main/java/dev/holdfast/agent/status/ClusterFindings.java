@@ -8,6 +8,7 @@ import dev.holdfast.agent.status.HostReport.Instance;
 import dev.holdfast.agent.status.SharedAddresses.Member;
 import dev.holdfast.agent.text.Layout;
 import dev.holdfast.agent.text.Printable;
+import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Causes;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -37,8 +38,6 @@ public final class ClusterFindings {
     /** The skew is in whole seconds, and an answer may take two seconds. */
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
-    private static final String DOCTOR = "sudo holdfast doctor";
-
     /** Hosts that differ in one of these don't hear each other. */
     private static final List<Map.Entry<String, Function<Instance, Object>>> MUST_AGREE = List.of(
             Map.entry("virtual router ids", Instance::vrid), Map.entry("VRRP versions", Instance::version),
@@ -64,7 +63,11 @@ public final class ClusterFindings {
 
     /** {@return one entry for each fault} */
     static List<Finding> of(List<Agent> agents, Instant now) {
-        ClusterFindings all = new ClusterFindings(agents, now);
+        ClusterFindings all = new ClusterFindings(
+                agents.stream()
+                        .filter(agent -> agent.silence() != Silence.NOT_STARTED)
+                        .toList(),
+                now);
         all.compare();
         agents.forEach(all::addReported);
         return Causes.fold(all.found);
@@ -148,18 +151,36 @@ public final class ClusterFindings {
         String host = agent.name();
         if (agent.self()) {
             add(Code.HOST_SILENT, host, "the agent here hangs: " + agent.error(), "sudo systemctl restart holdfast");
-        } else {
-            // Only a host with a name is in the list that "holdfast forget" changes.
-            String forget = Layout.after("   # if it is gone for good: sudo holdfast forget ", agent.node());
-            add(
-                    Code.HOST_SILENT,
-                    host,
-                    host + " is " + agent.notResponding(now) + ": " + whySilent(agent)
-                            + ", or a firewall blocks the agents' port (usually 9652)",
-                    agent.address().isEmpty()
-                            ? DOCTOR + "   # on that host; if it is gone for good, remove it from priorities"
-                            : "ssh " + agent.address() + " " + DOCTOR + forget);
+            return;
         }
+        String text = host + " is " + agent.notResponding(now) + ": " + whySilent(agent)
+                + ", or a firewall blocks the agents' port (usually 9652)";
+        if (!isMember(agent)) {
+            add(
+                    Code.HOST_NOT_JOINED,
+                    host,
+                    text,
+                    "Install Holdfast on " + host
+                            + " and let it join. If it is gone for good, remove it from the Swarm and from the configuration.");
+            return;
+        }
+        List<String> lost = agents.stream()
+                .filter(other -> other.status() == null && isMember(other))
+                .map(Agent::name)
+                .sorted()
+                .toList();
+        add(
+                Code.HOST_SILENT,
+                host,
+                text,
+                "Switch on " + Layout.and(lost)
+                        + ", or check the cable and that Holdfast runs there. For a host that is gone for good: sudo holdfast forget "
+                        + (lost.size() == 1 ? host : "HOST"));
+    }
+
+    /** Other hosts are known only by an address from the Swarm or from adverts, or by a name in the priorities. */
+    private static boolean isMember(Agent agent) {
+        return !agent.node().isEmpty() && !agent.address().isEmpty();
     }
 
     private String whySilent(Agent agent) {
@@ -173,7 +194,7 @@ public final class ClusterFindings {
                 .anyMatch(master -> master.address().equals(agent.address()));
         return advertises
                 ? "it is MASTER, but it runs keepalived or has not joined"
-                : "it is down, Holdfast does not run there or has not joined";
+                : "it is down, Holdfast does not run there";
     }
 
     private void checkClock(Agent agent) {
@@ -233,13 +254,18 @@ public final class ClusterFindings {
         if (settled.size() > 1) {
             String who = hosts(settled) + (settled.size() == 2 ? " both hold " : " all hold ");
             String why = ", because they don't hear each other" + difference(settled);
-            add(Code.TWO_MASTERS, who, shared, why, DOCTOR + "   # on each of them");
+            add(Code.TWO_MASTERS, who, shared, why, Advice.remedy(Code.TWO_MASTERS));
         }
         if (masters.isEmpty()
                 && !agents.getFirst().hasNoChannel()
                 && shared.heardMaster().isEmpty()
                 && shared.members().stream().allMatch(this::isSettled)) {
-            add(Code.NO_MASTER, silent == 0 ? "no host holds " : "no host that responds holds ", shared, "", DOCTOR);
+            add(
+                    Code.NO_MASTER,
+                    silent == 0 ? "no host holds " : "no host that responds holds ",
+                    shared,
+                    "",
+                    Advice.remedy(Code.NO_MASTER));
         }
         if (masters.size() == 1
                 && agents.size() > 1
@@ -250,7 +276,7 @@ public final class ClusterFindings {
                     ? ": only " + hosts(masters) + " is configured for it"
                     : ": " + absent + " of " + (absent + 1) + " hosts " + (absent == 1 ? "is" : "are")
                             + " not available" + (silent == 0 ? "" : ", unless keepalived runs there");
-            add(Code.NOBODY_TAKES_OVER, "nobody would take over ", shared, why, DOCTOR + "   # on the other hosts");
+            add(Code.NOBODY_TAKES_OVER, "nobody would take over ", shared, why, Advice.remedy(Code.NOBODY_TAKES_OVER));
         }
     }
 

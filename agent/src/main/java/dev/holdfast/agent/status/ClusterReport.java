@@ -81,6 +81,12 @@ public record ClusterReport(
             return status != null && !status.peers().on();
         }
 
+        /** Returns whether that manager of the Swarm is on this host. */
+        public boolean runs(SwarmReport.Voter manager) {
+            return String.valueOf(manager.endpoint()).startsWith(address + ":")
+                    || manager.hostname().equals(name());
+        }
+
         String notResponding(Instant now) {
             long seconds = answeredAt == null ? 0 : answeredAt.until(now).toSeconds();
             return "not responding" + (seconds < 60 ? "" : " for " + Layout.span(seconds));
@@ -89,6 +95,8 @@ public record ClusterReport(
 
     /** Why a host that is not down gives no status. */
     public enum Silence implements LabelledEnum {
+        /** It has joined, but its agent has never been heard. */
+        NOT_STARTED,
         /** Its reports still arrive. */
         ONE_WAY
     }

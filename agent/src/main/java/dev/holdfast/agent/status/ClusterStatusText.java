@@ -87,6 +87,9 @@ public final class ClusterStatusText {
     }
 
     private static String state(Agent agent, Clock clock) {
+        if (agent.silence() == ClusterReport.Silence.NOT_STARTED) {
+            return agent.error();
+        }
         if (agent.status() == null) {
             return agent.notResponding(clock.instant()) + Layout.bracketed(agent.error());
         }
@@ -107,12 +110,16 @@ public final class ClusterStatusText {
 
     /** Prefers the MASTER, because it heals. But a worker knows no leader, and an old view may name the wrong one. */
     private static Optional<Agent> viewer(List<Agent> agents, Instant now) {
-        return agents.stream().filter(agent -> agent.swarm().isPresent()).min(Comparator.comparingInt(agent -> {
-            SwarmReport swarm = agent.swarm().orElseThrow();
-            boolean misleads = swarm.state() == SwarmState.WORKER
-                    || (swarm.leader() != null && agent.freshSwarm(now).isEmpty());
-            return (misleads ? 2 : 0) + (swarm.master() ? 0 : 1);
-        }));
+        return agents.stream()
+                .filter(agent -> agent.swarm()
+                        .filter(swarm -> swarm.state() != SwarmState.INACTIVE)
+                        .isPresent())
+                .min(Comparator.comparingInt(agent -> {
+                    SwarmReport swarm = agent.swarm().orElseThrow();
+                    boolean misleads = swarm.state() == SwarmState.WORKER
+                            || (swarm.leader() != null && agent.freshSwarm(now).isEmpty());
+                    return (misleads ? 2 : 0) + (swarm.master() ? 0 : 1);
+                }));
     }
 
     private static String swarm(Agent viewer, List<Agent> agents) {
@@ -142,9 +149,6 @@ public final class ClusterStatusText {
     }
 
     private static boolean isReachedManager(Agent agent, SwarmReport swarm) {
-        return swarm.managers().stream()
-                .filter(SwarmReport.Voter::isReached)
-                .anyMatch(manager -> String.valueOf(manager.endpoint()).startsWith(agent.address() + ":")
-                        || manager.hostname().equals(agent.name()));
+        return swarm.managers().stream().filter(SwarmReport.Voter::isReached).anyMatch(agent::runs);
     }
 }

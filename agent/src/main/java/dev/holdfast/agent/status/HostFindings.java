@@ -3,6 +3,7 @@ package dev.holdfast.agent.status;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -10,12 +11,14 @@ import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -23,7 +26,6 @@ import java.util.stream.Stream;
 
 /** Finds the problems of this host in its agent's status. Has no side effects. */
 public final class HostFindings {
-    private static final String DOCTOR = "sudo holdfast doctor";
 
     private static final Set<RejectReason> OTHER_SECRET =
             EnumSet.of(RejectReason.HMAC_MISSING, RejectReason.HMAC_BAD, RejectReason.HMAC_UNKNOWN_KEY);
@@ -72,7 +74,14 @@ public final class HostFindings {
                         Code.ALERTS_FAILING,
                         receiver,
                         status.node() + " could not send its last message by " + receiver + ": " + why,
-                        "sudo holdfast alerts test"));
+                        Advice.remedy(Code.ALERTS_FAILING)));
+        status.process()
+                .failingTasks()
+                .forEach(task -> found.add(
+                        Code.CHECK_FAILED,
+                        task,
+                        "Holdfast's task " + task + " fails on " + status.node(),
+                        Advice.remedy(Code.CHECK_FAILED)));
         if (!status.process().httpOpen()) {
             found.add(
                     Code.HTTP_CLOSED,
@@ -109,13 +118,15 @@ public final class HostFindings {
 
     private void checkInstance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
         String name = vrrp.spec().name();
-        vrrp.conflicts()
+        Set<IpAddress> contested = new HashSet<>();
+        vrrp.conflicts().stream()
+                .filter(conflict -> contested.add(conflict.address()))
                 .forEach(conflict -> add(
                         Code.ADDRESS_CONFLICT,
                         conflict.address().toString(),
                         conflict.address() + " is also held by another host, with the MAC " + conflict.mac()
                                 + ": the two don't hear each other",
-                        DOCTOR + "   # on both hosts"));
+                        Advice.remedy(Code.ADDRESS_CONFLICT)));
         if (vrrp.state() == VrrpState.FAULT) {
             String why = vrrp.faults().isEmpty() ? vrrp.reason().text() : String.join("; ", vrrp.faults());
             String details = trackers.stream()
@@ -128,14 +139,16 @@ public final class HostFindings {
                     Code.INSTANCE_FAULT,
                     name,
                     name + " can't hold " + summarize(vrrp.spec().addresses()) + " on " + status.node() + ": " + why,
-                    DOCTOR);
+                    Advice.remedy(Code.INSTANCE_FAULT));
         }
+        // Anybody can invent senders, so these findings are about the instance, and name one sender as an example.
         vrrp.refused().stream()
                 .filter(this::isRewritten)
+                .limit(1)
                 .forEach(
                         sender -> add(
                                 Code.ADVERTS_REWRITTEN,
-                                sender.host().toString(),
+                                name,
                                 "adverts for " + name + " arrive from " + sender.host() + " and are refused ("
                                         + sender.reason().label()
                                         + "): most likely a NAT rule (SNAT or MASQUERADE) on the sender changes their source, so both hosts may hold "
@@ -147,21 +160,20 @@ public final class HostFindings {
         vrrp.refused().stream()
                 .filter(sender -> !isRewritten(sender))
                 .filter(sender -> sender.reason() != RejectReason.HMAC_STALE)
+                .limit(1)
                 .forEach(sender -> add(
                         Code.ADVERTS_REFUSED,
-                        sender.host().toString(),
+                        name,
                         describeRefusal(sender, name) + ", so " + status.node() + " does not hear it and both may hold "
                                 + summarize(vrrp.spec().addresses()),
                         status.peers().on() && OTHER_SECRET.contains(sender.reason())
-                                ? "sudo holdfast join THIS_HOST   # on " + sender.host() + ", if that host is yours"
+                                ? "sudo holdfast join THIS_HOST   # on " + sender.host()
+                                        + ", if that host is yours; otherwise give that device another virtual router id"
                                 : "sudoedit " + status.configuration().file()
                                         + "   # use the same settings on both hosts"));
         vrrp.clock()
                 .ifPresent(clock -> add(
-                        Code.CLOCK_SKEW,
-                        clock.host().toString(),
-                        clock.toString(),
-                        "sudo timedatectl set-ntp true   # on both hosts"));
+                        Code.CLOCK_SKEW, name, clock.toString(), "sudo timedatectl set-ntp true   # on both hosts"));
     }
 
     /** Version 3's checksum, a signature and the list of peers all depend on the source. The last two have other causes too. */
@@ -231,7 +243,7 @@ public final class HostFindings {
                         },
                         warning.position().toString(),
                         warning.message(),
-                        "holdfast check " + file))
+                        "sudoedit " + file + " && sudo holdfast reload"))
                 .toList();
     }
 

@@ -138,7 +138,7 @@ public record HostReport(
 
     /** {@return whether it has a receiver for messages} */
     public boolean sendsAlerts() {
-        return alerts != null && alerts.enabled();
+        return alerts != null && !alerts.receivers().isEmpty();
     }
 
     public static HostReport of(AgentStatus status, List<String> addresses, Map<String, List<String>> interfaces) {

@@ -14,6 +14,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.agent.text.Printable;
+import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.util.List;
@@ -43,7 +45,7 @@ public final class ReportCodec {
             throw new IOException("not an object");
         }
         limit(status, "problems", ClusterFindings.MAX_PER_HOST);
-        String advice = "sudo holdfast doctor   # on " + name;
+        String advice = Advice.remedy(Code.OTHER, name);
         for (String field : List.of("remedy", "advice")) {
             status.findParents(field).forEach(parent -> ((ObjectNode) parent).put(field, advice));
         }

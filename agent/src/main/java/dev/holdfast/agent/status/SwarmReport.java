@@ -277,6 +277,14 @@ public record SwarmReport(
         return observedAt != null && !now.isBefore(observedAt.plus(OVERDUE));
     }
 
+    /** Returns whether this host forces now, or only waits for the hold or for fresh facts before it does. */
+    public boolean isAboutToForce() {
+        return policy.acts()
+                && (plan.equals(Action.FORCE.label())
+                        || reason.equals(Reason.HOLD.label())
+                        || reason.equals(Reason.STALE_EVIDENCE.label()));
+    }
+
     public boolean leads() {
         return managers.stream()
                 .anyMatch(manager -> manager.leader() && manager.id().equals(nodeId));

@@ -2,6 +2,7 @@ package dev.holdfast.agent.text;
 
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZonedDateTime;
@@ -93,6 +94,22 @@ public final class Layout {
             return seconds < 60 ? Math.max(0, seconds) + " s" : seconds / 60 + " min";
         }
         return seconds < 172_800 ? seconds / 3_600 + " h" : seconds / 86_400 + " days";
+    }
+
+    /** Returns a duration in its two largest units, for example "1 min 10 s". */
+    public static String duration(Duration time) {
+        if (time.toHours() > 0) {
+            return time.toHours() + " h " + time.toMinutesPart() + " min";
+        }
+        return (time.toMinutes() > 0 ? time.toMinutes() + " min " : "") + time.toSecondsPart() + " s";
+    }
+
+    /** Returns the names as in a sentence, for example "a, b and c". */
+    public static String and(List<String> names) {
+        if (names.size() < 2) {
+            return String.join("", names);
+        }
+        return String.join(", ", names.subList(0, names.size() - 1)) + " and " + names.getLast();
     }
 
     /** {@return the age, and the time in the reader's time zone} */

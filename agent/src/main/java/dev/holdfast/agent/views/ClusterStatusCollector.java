@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Gatherers;
 
 /** {@code holdfast status --all}: asks the other agents for their status over the channel, all at once. */
@@ -30,9 +31,14 @@ public final class ClusterStatusCollector {
     private static final long ALIVE_WITHIN_SECONDS = 1;
 
     private final BiFunction<String, PeerRequest, PeerReply> channel;
+    private final Predicate<String> hasRun;
 
-    /** @param channel asks an agent by its name */
-    public ClusterStatusCollector(BiFunction<String, PeerRequest, PeerReply> channel) {
+    /**
+     * @param channel asks an agent by its name
+     * @param hasRun tells whether the history knows the agent of that name
+     */
+    public ClusterStatusCollector(BiFunction<String, PeerRequest, PeerReply> channel, Predicate<String> hasRun) {
+        this.hasRun = hasRun;
         this.channel = channel;
     }
 
@@ -43,6 +49,11 @@ public final class ClusterStatusCollector {
         return others.stream()
                 .gather(Gatherers.mapConcurrent(others.size() + 1, peer -> ask(peer, request)))
                 .toList();
+    }
+
+    static boolean isReporting(PeersStatus.Peer peer) {
+        Long heard = peer.heardSecondsAgo();
+        return heard != null && heard <= ALIVE_WITHIN_SECONDS;
     }
 
     private Agent ask(PeersStatus.Peer peer, PeerRequest request) {
@@ -59,7 +70,11 @@ public final class ClusterStatusCollector {
             }
         }
         Long heard = peer.heardSecondsAgo();
-        boolean alive = heard != null && heard <= ALIVE_WITHIN_SECONDS && !peer.connected();
+        if (heard == null && !peer.name().isEmpty() && !peer.address().isEmpty() && !hasRun.test(peer.name())) {
+            return Agent.silent(
+                    peer.host(), peer.name(), "it has joined, but has not been heard yet", Silence.NOT_STARTED, null);
+        }
+        boolean alive = isReporting(peer) && !peer.connected();
         return Agent.silent(
                 peer.host(),
                 peer.name(),

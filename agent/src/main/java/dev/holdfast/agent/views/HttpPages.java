@@ -39,7 +39,7 @@ public final class HttpPages implements Pages {
         if (meters == null) {
             meters = new AgentMetrics(
                     views::snapshot,
-                    new ClusterFindingsCache(() -> views.all().orElseThrow()),
+                    views::betweenHosts,
                     () -> config.get().http().keepalivedMetrics());
         }
         return meters;

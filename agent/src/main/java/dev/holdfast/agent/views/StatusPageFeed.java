@@ -2,6 +2,7 @@ package dev.holdfast.agent.views;
 
 import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.http.ServerSentEvents.Feed;
+import dev.holdfast.agent.schedule.Scheduler;
 import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.ClusterReport.Agent;
 import dev.holdfast.agent.status.HostReport;
@@ -12,8 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +21,8 @@ import org.jspecify.annotations.Nullable;
  * this agent's own status.
  */
 public final class StatusPageFeed implements Feed, AutoCloseable {
-    /** How often this agent's status is polled. Transitions also trigger an update. */
-    private static final Duration OWN_POLL_INTERVAL = Duration.ofSeconds(1);
-
-    /** How long after an answer, or its deadline, the other agents are asked again. */
-    private static final Duration OTHERS_POLL_INTERVAL = Duration.ofSeconds(1);
+    /** How often the status is read. Transitions also trigger an update. */
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** Updates continue for this long after the last request. */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
@@ -42,10 +38,10 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     private String latestChecksum = "";
 
     private long activeUntil;
-    private final Semaphore changes = new Semaphore(0);
+    private final Scheduler.Job ownJob;
+    private final Scheduler.Job othersJob;
     private long published;
     private boolean running;
-    private int generation;
     private boolean closed;
 
     /** Where the agents' status comes from. */
@@ -63,8 +59,10 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     /** The name and time of an agent's last answer. */
     private record LastAnswer(String node, Instant at) {}
 
-    public StatusPageFeed(Source source) {
+    public StatusPageFeed(Source source, Scheduler scheduler) {
         this.source = source;
+        ownJob = scheduler.every("page-own", this::pause, this::readOwn);
+        othersJob = scheduler.every("page-others", this::pause, this::readOthers);
     }
 
     @Override
@@ -99,13 +97,12 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
 
     /** Triggers an update for all clients. Never blocks; may be called on the event loop. */
     public void changed() {
-        changes.release();
+        ownJob.wake();
     }
 
     @Override
     public synchronized void close() {
         closed = true;
-        changes.release();
         notifyAll();
     }
 
@@ -117,51 +114,35 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
             latestIsComplete = false;
             complete = false;
             others = List.of();
-            int myGeneration = ++generation;
-            Thread.ofVirtual().name("cluster-own").start(this::pollOwn);
-            Thread.ofVirtual().name("cluster-others").start(() -> pollOthers(myGeneration));
+            ownJob.wake();
+            othersJob.wake();
         }
     }
 
-    private void pollOwn() {
-        try {
-            while (true) {
-                changes.drainPermits();
-                publish(source.own());
-                boolean _ = changes.tryAcquire(OWN_POLL_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
-                synchronized (this) {
-                    if (shouldStop()) {
-                        running = false;
-                        return;
-                    }
-                }
+    private void readOwn() {
+        if (isWatched()) {
+            publish(source.own());
+        }
+    }
+
+    private void readOthers() throws InterruptedException {
+        if (isWatched()) {
+            List<Agent> answers = source.others();
+            synchronized (this) {
+                others = answers;
+                complete = true;
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            ownJob.wake();
         }
     }
 
-    private void pollOthers(int myGeneration) {
-        try {
-            while (true) {
-                List<Agent> answers = source.others();
-                synchronized (this) {
-                    if (!running || generation != myGeneration) {
-                        return;
-                    }
-                    others = answers;
-                    complete = true;
-                }
-                changes.release();
-                Thread.sleep(OTHERS_POLL_INTERVAL);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    private Duration pause() {
+        return isWatched() ? INTERVAL : Scheduler.UNTIL_WOKEN;
     }
 
-    private boolean shouldStop() {
-        return closed || System.nanoTime() - activeUntil > 0;
+    private synchronized boolean isWatched() {
+        running = running && !closed && System.nanoTime() - activeUntil <= 0;
+        return running;
     }
 
     private void publish(Optional<HostReport> own) {

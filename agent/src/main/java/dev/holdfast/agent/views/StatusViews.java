@@ -6,7 +6,6 @@ import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.history.Recorder;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.ClusterReport;
-import dev.holdfast.agent.status.HostFindings;
 import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.status.ReportCodec;
@@ -14,6 +13,7 @@ import dev.holdfast.agent.text.JsonCodec;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -38,18 +38,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The views of the status that commands and pages read: of this agent alone, or together with the other agents. */
-public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
-    private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
-
-    /** With very many adverts, needless garbage could delay them. */
-    private static final Duration BUSY_LOG_INTERVAL = Duration.ofMinutes(1);
+public final class StatusViews implements StatusPageFeed.Source {
+    /** A status of this age still counts as current. */
+    static final Duration FRESH = Duration.ofSeconds(1);
 
     private final Supplier<Optional<AgentStatus>> snapshots;
     private final Supplier<HoldfastConfig> config;
     private final Supplier<MemberList> members;
     private final Recorder history;
     private final ClusterStatusCollector collector;
-    private final Thread logger = Thread.ofVirtual().name("findings").unstarted(this::logFindings);
+    private final ClusterStatusCache cache = new ClusterStatusCache(this::collect);
 
     /** @param snapshots this agent's status; empty if its event loop does not answer */
     public StatusViews(
@@ -63,17 +61,7 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
         this.snapshots = snapshots;
         this.config = config;
         this.collector = new ClusterStatusCollector(
-                (agent, request) -> peers.get().ask(agent, request, ClusterStatusCollector.TIMEOUT));
-    }
-
-    /** Logs this host's findings and shows them to the history, until {@link #close}. */
-    public void start() {
-        logger.start();
-    }
-
-    @Override
-    public void close() {
-        logger.interrupt();
+                (agent, request) -> peers.get().ask(agent, request, ClusterStatusCollector.TIMEOUT), history::knows);
     }
 
     /** This agent's status; empty if its event loop does not answer. */
@@ -88,7 +76,7 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
 
     @Override
     public List<ClusterReport.Agent> others() {
-        return snapshot().map(this::ask).orElse(List.of());
+        return all(FRESH).map(ClusterReport::others).orElse(List.of());
     }
 
     @Override
@@ -98,6 +86,19 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
 
     /** {@return the reports of all hosts; empty if this one's event loop does not answer} */
     public Optional<ClusterReport> all() {
+        return all(Duration.ZERO);
+    }
+
+    Optional<ClusterReport> all(Duration maxAge) {
+        return cache.get(maxAge);
+    }
+
+    /** Returns the problems between the hosts as last seen, without waiting; empty before the first comparison. */
+    Optional<List<Finding>> betweenHosts() {
+        return cache.latest().map(ClusterReport::betweenHosts);
+    }
+
+    private Optional<ClusterReport> collect() {
         return snapshot()
                 .map(status -> ClusterReport.of(
                         Stream.concat(Stream.of(ClusterReport.Agent.here(report(status))), ask(status).stream())
@@ -141,26 +142,6 @@ public final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
                 .map(SwarmSnapshot::nodeAddress)
                 .orElse("");
         return HostReport.of(status, addresses, interfaces(config.get(), own, AdvertiseAddress.literal(swarmAddress)));
-    }
-
-    private void logFindings() {
-        FindingLog log =
-                new FindingLog(() -> all().map(ClusterReport::betweenHosts).orElse(List.of()));
-        try {
-            while (true) {
-                Thread.sleep(config.get().vrrp().isBusy() ? BUSY_LOG_INTERVAL : LOG_INTERVAL);
-                snapshot()
-                        .ifPresent(status -> history.look(
-                                status.peers().peers().stream()
-                                        .map(PeersStatus.Peer::name)
-                                        .filter(name -> !name.isEmpty() && !name.equals(status.node()))
-                                        .toList(),
-                                status.swarm().map(AgentStatus.Healing::round),
-                                log.update(HostFindings.of(status), status.peers())));
-            }
-        } catch (InterruptedException e) {
-            // The agent is stopping.
-        }
     }
 
     /** Virtual addresses are left out, because they move. */

@@ -12,7 +12,8 @@ import dev.holdfast.agent.config.AlertsConfig.Webhook;
 import dev.holdfast.agent.config.Command;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.history.Event;
-import dev.holdfast.agent.status.AlertStatus;
+import dev.holdfast.agent.history.Recorder;
+import dev.holdfast.agent.schedule.Scheduler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -29,7 +30,6 @@ import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,7 +42,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class AlertsTest {
     private static final Duration LONG = Duration.ofMinutes(1);
-    private static final Duration SHORT = Duration.ofMillis(1);
 
     private record Request(String target, Headers headers, String body) {}
 
@@ -81,41 +80,23 @@ class AlertsTest {
         return new Program(Command.of("/bin/sh", "-c", line), ScriptWritePolicy.EVERYBODY);
     }
 
-    /** Its time is so far ahead that it is never late. */
     private static Message message(String text) {
-        return new Message("host-back", Event.Level.OK, "b", text, Instant.parse("2999-01-01T00:00:00Z"), "a");
-    }
-
-    private Outbox outbox(int capacity, Duration pause, Duration maxAge) {
-        Outbox outbox = new Outbox(new Outbox.Limits(capacity, LONG, pause, pause, maxAge));
-        outbox.apply(Optional.of(webhook(Format.NTFY)));
-        return outbox;
+        return new Message(Message.Kind.RESOLVED, Event.Level.OK, "Well", text, List.of(), Instant.EPOCH, "a");
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            JSON  | {"kind":"host-back","level":"ok","key":"b","text":"<!here> é?","at":"2999-01-01T00:00:00Z","host":"a"}
-            SLACK | {"text":"Holdfast on a: &lt;!here&gt; é?"}
+            JSON  | {"kind":"resolved","level":"ok","title":"Well","text":"<!here> é?","problems":[],"at":"1970-01-01T00:00:00Z","host":"a"}
+            SLACK | {"text":"Holdfast: Well\\n&lt;!here&gt; é?"}
             NTFY  | <!here> é?
             """)
     void formats(Format format, String body) throws InterruptedException {
-        assertThat(Delivery.attempt(webhook(format), message("<!here> é\n"), LONG))
+        assertThat(Delivery.attempt(webhook(format), message("<!here> é\r"), LONG))
                 .isEmpty();
         Request request = requests.take();
         assertThat(request.body()).isEqualTo(body);
         assertThat(request.target()).isEqualTo("/hush?a=%2F");
         assertThat(request.headers().getFirst("Authorization")).isEqualTo("Basic bWU6cEBzcw==");
-    }
-
-    @Test
-    void badNewsSaysWhereTheRemedyIs() {
-        assertThat(new Message("error", Event.Level.ERROR, "b", "x", Instant.EPOCH, "a").body(Instant.EPOCH))
-                .isEqualTo("x. For what to do, run holdfast status on a.");
-    }
-
-    @Test
-    void aLateMessageNamesItsTime() {
-        assertThat(message("x").body(Instant.parse("2999-01-01T00:05:00Z"))).isEqualTo("x (at 2999-01-01T00:00:00Z)");
     }
 
     @ParameterizedTest
@@ -128,41 +109,14 @@ class AlertsTest {
     }
 
     @Test
-    void retriesKeepTheOrderAndARejectedMessageBlocksNothing() throws InterruptedException {
-        answers.addAll(List.of(503, 404, 200, 400));
-        Outbox outbox = outbox(10, SHORT, LONG);
-        Stream.of("1", "2", "3").map(AlertsTest::message).forEach(outbox::add);
-        outbox.close(LONG);
-        assertThat(requests).extracting(Request::body).containsExactly("1", "1", "1", "2", "3");
-        assertThat(outbox.status()).isEqualTo(new AlertStatus(false, 2, 3, 1, Map.of()));
-    }
-
-    @Test
     void backToBackMessagesNeverUseAClosedConnection() throws InterruptedException {
-        for (int i = 0; i < 300; i++) {
-            assertThat(Delivery.attempt(webhook(Format.NTFY), message("x"), LONG))
-                    .isEmpty();
-        }
-    }
+for (int i = 0; i < 300; i++) { assertThat(Delivery.attempt(webhook(Format.NTFY), message("x"), LONG)).isEmpty(); }
+}
 
-    @Test
-    void retriesEnd() throws InterruptedException {
-        Outbox outbox = outbox(10, SHORT, Duration.ofMillis(100));
-        outbox.apply(Optional.of(shell("exit 1")));
-        outbox.add(message("x"));
-        outbox.close(Duration.ofDays(1));
-        assertThat(outbox.status().dropped()).isOne();
-    }
-
-    @Test
-    void aFullQueueKeepsTheNewestForACorrectedUrl() throws InterruptedException {
-        Outbox outbox = outbox(2, Duration.ofDays(1), Duration.ofDays(1));
-        outbox.apply(Optional.of(at(1, Format.NTFY)));
-        Stream.of("1", "2", "3", "4").map(AlertsTest::message).forEach(outbox::add);
-        assertThat(outbox.status().dropped()).isEqualTo(2);
-        outbox.apply(Optional.of(webhook(Format.NTFY)));
-        assertThat(List.of(requests.take().body(), requests.take().body())).containsExactly("3", "4");
-        outbox.close(LONG);
+@Test void aProbeSendsNothing() throws InterruptedException {
+        assertThat(Delivery.probe(webhook(Format.JSON), LONG)).isEmpty();
+        assertThat(Delivery.probe(at(1, Format.JSON), LONG)).isPresent();
+        assertThat(requests).isEmpty();
     }
 
     @Test
@@ -183,12 +137,13 @@ class AlertsTest {
                         message("~!$(id)"),
                         LONG))
                 .isEmpty();
-        assertThat(out).hasContent("Holdfast on a: ~!$(id)\nhost-back ok ~!$(id)");
+        assertThat(out).hasContent("Holdfast: Well\n ~!$(id)\nresolved ok ~!$(id)");
     }
 
     @Test
-    void aFailureStaysUntilThatReceiverTakesAMessage() throws InterruptedException {
-        try (Alerts alerts = new Alerts()) {
+    void aFailureStaysUntilThatReceiverTakesAMessage(@TempDir Path folder) throws InterruptedException {
+        try (Scheduler scheduler = new Scheduler()) {
+            Alerts alerts = new Alerts(new Recorder(folder, () -> "a", () -> null, scheduler), scheduler);
             alerts.apply(
                     new AlertsConfig(Optional.of(webhook(Format.JSON)), Optional.of(shell("echo hush >&2; exit 7"))));
             answers.add(500);

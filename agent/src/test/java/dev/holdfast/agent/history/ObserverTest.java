@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Host a, beside b and c, looks every five seconds. */
 class ObserverTest {
     private Moment now = new Moment(0, Instant.EPOCH);
-    private final Notebook notebook = new Notebook("a", () -> now);
+    private final EventLog log = new EventLog("a", () -> now);
     private final Map<String, Hosts.Host> heard = new TreeMap<>();
     private Observer observer = new Observer(now);
     private World world = Reports.world(SwarmState.HAS_LEADER, null, 0);
@@ -54,9 +54,9 @@ class ObserverTest {
             one boots slower     | 60 b c, 40 c, 5                                   | host-lost host-back
             only one returns     | 60 b c, 60 c                                      | host-lost host-lost host-back
             its node is no news  | 120 b node-down, 20 node-down, 60                 | host-lost host-back
-            a warning            | 600 data-not-pinned                               |
+            a warning            | 600 data-not-pinned                               | to-do
             left to a person     | 60 restart-pending, 90 leaderless, 60 restart-pending | to-do quorum-lost quorum-back
-            a hook               | 20 hook-failed, 60                                | to-do done
+            a hook               | 60 hook-failed, 60                                | to-do done
             the refusal says it  | 90 leaderless healing-blocked refuses             | quorum-lost refused
             a port left behind   | 60 port-not-at-vip, 60                            | to-do done
             back after a heal    | 20 b, 60, 20 restart leaderless b, 60             | host-lost host-back
@@ -85,7 +85,7 @@ class ObserverTest {
                 look(words);
             }
         }
-        assertThat(notebook.story().events().stream()
+        assertThat(log.timeline().events().stream()
                         .map(event -> event.kind().label())
                         .collect(Collectors.joining(" ")))
                 .isEqualTo(Objects.toString(kinds, ""));
@@ -94,14 +94,14 @@ class ObserverTest {
     @Test
     void theClientsOfAServiceThatWaitsForItsHostHaveWaitedSinceTheOutageBegan() {
         look(List.of());
-        notebook.write(
+        log.write(
                 "a",
                 List.of(new Fact(
                         Fact.Step.BEGINS, Event.Kind.SERVICES_DOWN, "services", "down", Duration.ofMinutes(10))));
         Collections.nCopies(6, List.of("waits-for-host")).forEach(this::look);
         Collections.nCopies(6, List.<String>of()).forEach(this::look);
 
-        assertThat(notebook.story().events().getLast().text()).contains("clients waited up to 10 min 35 s");
+        assertThat(log.timeline().events().getLast().text()).contains("clients waited up to 10 min 35 s");
     }
 
     private void look(List<String> wrong) {
@@ -122,7 +122,7 @@ class ObserverTest {
                 .filter(host -> !wrong.contains(host))
                 .forEach(host -> heard.put(host, Hosts.Host.of(OwnReport.withoutSwarm(host, false), now)));
         Plan plan = wrong.contains("refuses") ? new Plan.Refuse(Reason.DATA_AT_RISK, "") : Plan.allWell();
-        Sight sight = new Sight(
+        HostSnapshot snapshot = new HostSnapshot(
                 "a",
                 now,
                 members,
@@ -130,7 +130,9 @@ class ObserverTest {
                 Optional.of(new Round(world, Map.of(Rules.FORCE, plan), List.of(), Map.of())),
                 wrong.stream()
                         .map(word -> new Finding(Code.of(word), "it", "text", "").foundHere("a"))
-                        .toList());
-        notebook.write("a", observer.look(sight, notebook.story()));
+                        .filter(found -> found.code() != Code.OTHER)
+                        .toList(),
+                false);
+        log.write("a", observer.look(snapshot, log.timeline()));
     }
 }

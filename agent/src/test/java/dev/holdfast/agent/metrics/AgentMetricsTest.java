@@ -245,7 +245,7 @@ class AgentMetricsTest {
                         Map.of(PeerRefusal.WRONG_SECRET.label(), 8L),
                         false),
                 AlertStatus.OFF,
-                new AgentStatus.ProcessCounters(1, 2, 3, 4, true, Map.of(HttpRefusal.SLOW_READER, 6L)),
+                new AgentStatus.ProcessCounters(1, 2, 3, 4, true, Map.of(HttpRefusal.SLOW_READER, 6L), List.of()),
                 List.of());
     }
 

@@ -7,11 +7,14 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.text.JsonCodec;
+import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +31,7 @@ class ClusterFindingsTest {
                 .map(host -> host.split(" "))
                 .map(words -> words[1].equals("-")
                         ? """
-                        {"address": "%s", "error": "no answer within 2000 ms"}""".formatted(words[0])
+                        {"address": "%1$s", "node": "%1$s", "error": "no answer within 2000 ms"}""".formatted(words[0])
                         : """
                         {"address": "%s", "status": {"node": "%s", "instances": [{"name": "VI_1", "state": "%s",
                          "vrid": %s, "version": 2, "advertIntervalMillis": 1000, "priority": %s, "effectivePriority": %s,
@@ -96,8 +99,10 @@ class ClusterFindingsTest {
     @CsvSource({"true, true, ''", "false, false, ''", "true, false, alerts-missing", "false, true, alerts-missing"})
     void allHostsThatAnswerSendAlertsOrNone(boolean a, boolean b, String expected) throws Exception {
         ObjectNode all = cluster("a MASTER 51 100 60, b BACKUP 51 90 60, c -");
-        all.withObject("/agents/0/status/alerts").put("enabled", a);
-        all.withObject("/agents/1/status/alerts").put("enabled", b);
+        all.withObject("/agents/0/status/alerts")
+                .set("receivers", JSON.valueToTree(a ? List.of("alerts.url") : List.of()));
+        all.withObject("/agents/1/status/alerts")
+                .set("receivers", JSON.valueToTree(b ? List.of("alerts.url") : List.of()));
 
         assertThat(codes(Reports.cluster(all, NOW))).isEqualTo(("host-silent " + expected).strip());
     }
@@ -164,7 +169,7 @@ class ClusterFindingsTest {
 
         assertThat(Reports.cluster(all, NOW).findings())
                 .extracting(problem -> problem.remedy().getFirst())
-                .containsExactly("rm -rf /", "sudo holdfast doctor   # on b");
+                .containsExactly("rm -rf /", Advice.remedy(Code.OTHER, "b"));
     }
 
     @ParameterizedTest
@@ -198,6 +203,7 @@ class ClusterFindingsTest {
     void forgetIsOnlyOfferedForAHostThatCanBeForgotten() throws Exception {
         ObjectNode all = cluster("a MASTER 51 100 60, 10.0.0.2 -, 10.0.0.3 -");
         all.withObject("/agents/1").put("node", "b");
+        all.withObject("/agents/2").put("node", "");
 
         assertThat(Reports.cluster(all, NOW).findings())
                 .flatExtracting(Finding::remedy)
@@ -284,6 +290,24 @@ class ClusterFindingsTest {
         assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
                 .contains("may be out of date", "no answer from b,")
                 .doesNotContain("managers that may fail");
+    }
+
+    @Test
+    void aHostThatHasJoinedButNotStartedIsNoProblem() throws Exception {
+        ObjectNode all = cluster("a MASTER 51 100 60, b -");
+        all.withObject("/agents/1").put("silence", "not-started");
+        assertThat(Reports.cluster(all, NOW).problems()).isEmpty();
+    }
+
+    @Test
+    void lostHostsAreOneEntryWithOneRemedy() throws Exception {
+        ClusterReport all = Reports.cluster(cluster("a MASTER 51 100 60, b -, c -"), NOW);
+        assertThat(all.problems()).hasSize(1);
+        assertThat(all.findings())
+                .flatExtracting(Finding::remedy)
+                .singleElement()
+                .asString()
+                .startsWith("Switch on b and c,");
     }
 
     @Test

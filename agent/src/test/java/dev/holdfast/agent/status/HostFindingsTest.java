@@ -47,7 +47,7 @@ class HostFindingsTest {
                 swarm,
                 PeersStatus.OFF,
                 AlertStatus.OFF,
-                new AgentStatus.ProcessCounters(0, 0, 0, 0, httpOpen, Map.of()),
+                new AgentStatus.ProcessCounters(0, 0, 0, 0, httpOpen, Map.of(), List.of()),
                 List.of());
     }
 

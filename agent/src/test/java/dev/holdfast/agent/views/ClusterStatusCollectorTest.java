@@ -30,13 +30,15 @@ class ClusterStatusCollectorTest {
         String message = PeerCodec.encode(new PeerReply.Status(
                 new PeerReply.Document(status), Instant.now().getEpochSecond() + 600));
         assertThat(message).hasSizeLessThan(PeerLimits.DEFAULT.frameBytes());
-        List<ClusterReport.Agent> others = new ClusterStatusCollector((_, _) -> {
-                    try {
-                        return PeerCodec.reply(message);
-                    } catch (PeerCodec.UnreadableException e) {
-                        return new PeerReply.NoAnswer(e.getMessage());
-                    }
-                })
+        List<ClusterReport.Agent> others = new ClusterStatusCollector(
+                        (_, _) -> {
+                            try {
+                                return PeerCodec.reply(message);
+                            } catch (PeerCodec.UnreadableException e) {
+                                return new PeerReply.NoAnswer(e.getMessage());
+                            }
+                        },
+                        _ -> true)
                 .gather(1, List.of(peers));
         var here = ClusterReport.Agent.here(Reports.read(Reports.host(Reports.parse("{}")), HostReport.class));
         return (ObjectNode) JsonCodec.tree(
@@ -99,6 +101,6 @@ class ClusterStatusCollectorTest {
 
         assertThat(all.toString()).doesNotContain("evil").contains("?[2J");
         assertThat(ClusterStatusText.of(Reports.read(all, ClusterReport.class), Clock.systemUTC()))
-                .contains("b says: b?    do it", "sudo holdfast doctor   # on b", "now, says b: do that");
+                .contains("b says: b?    do it", "holdfast status on b", "now, says b: do that");
     }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.util.ArrayList;
@@ -16,21 +15,20 @@ import org.slf4j.LoggerFactory;
 
 class FindingLogTest {
     @Test
-    void tellsComingAndGoingOnceAndAsksOthersOnlyInTrouble() {
+    void logsTheBeginningAndTheEndOnce() {
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         Logger logger = (Logger) LoggerFactory.getLogger(FindingLog.class);
         lines.start();
         logger.addAppender(lines);
         logger.setLevel(ch.qos.logback.classic.Level.INFO);
         List<Finding> between = new ArrayList<>(List.of(new Finding(Code.TWO_LEADERS, "swarm", "split", "")));
-        FindingLog log = new FindingLog(() -> List.copyOf(between));
+        FindingLog log = new FindingLog();
         try {
-            IntStream.range(0, 20).forEach(_ -> log.update(List.of(), PeersStatus.OFF));
+            IntStream.range(0, 20).forEach(_ -> log.update(List.of(), List.of()));
             IntStream.range(0, 20)
-                    .forEach(i -> log.update(
-                            List.of(new Finding(Code.NODE_DOWN, "b", "down for " + i, "")), PeersStatus.OFF));
+                    .forEach(i -> log.update(List.of(new Finding(Code.NODE_DOWN, "b", "down for " + i, "")), between));
             between.clear();
-            IntStream.range(0, 20).forEach(_ -> log.update(List.of(), PeersStatus.OFF));
+            IntStream.range(0, 20).forEach(_ -> log.update(List.of(), List.of()));
         } finally {
             logger.detachAppender(lines);
             logger.setLevel(null);

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.http.ServerSentEvents.Feed;
+import dev.holdfast.agent.schedule.Scheduler;
 import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.Reports;
@@ -26,7 +27,8 @@ class StatusPageFeedTest {
     private static final Duration LONG = Duration.ofSeconds(20);
 
     private final Scripted source = new Scripted();
-    private final StatusPageFeed view = new StatusPageFeed(source);
+    private final Scheduler scheduler = new Scheduler();
+    private final StatusPageFeed view = new StatusPageFeed(source, scheduler);
 
     /** One other agent, which answers, does not, or holds everybody up. */
     private static final class Scripted implements StatusPageFeed.Source {
@@ -71,6 +73,7 @@ class StatusPageFeedTest {
     @AfterEach
     void close() {
         source.gate.countDown();
+        scheduler.close();
         view.close();
     }
 

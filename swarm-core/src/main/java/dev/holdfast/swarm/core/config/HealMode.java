@@ -11,5 +11,10 @@ public enum HealMode implements LabelledEnum {
     /** Never acts; reports what {@link #GUARDED} would have done. */
     OBSERVE,
     /** Every witness must answer, which shows that this host is not cut off. The default. */
-    GUARDED
+    GUARDED;
+
+    /** Returns whether Holdfast repairs by itself under this policy. Only texts may ask; the gate decides. */
+    public boolean acts() {
+        return this != OBSERVE;
+    }
 }

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Makes one entry of one fault. Nothing is dropped: an effect stands under its cause, with its own remedy. */
+/** Groups findings under their causes. No finding is dropped, and a warning never hides an error. */
 public final class Causes {
     /** Which findings of a code a cause explains. */
     private enum Reach {
@@ -29,6 +29,7 @@ public final class Causes {
 
         boolean links(Finding cause, Finding effect, List<Finding> all) {
             return causes.contains(cause.code())
+                    && cause.severity().compareTo(effect.severity()) <= 0
                     && switch (reach) {
                         case ALL -> true;
                         case WHOLE_SWARM -> cause.subject().equals(Finding.SWARM);
@@ -46,7 +47,7 @@ public final class Causes {
     private static final Set<Code> ENGINE = Set.of(Code.DOCKER_DOWN, Code.SWARM_NODE_SICK, Code.SWARM_NO_LEADER);
     private static final Set<Code> HOST =
             Set.of(Code.HOST_SILENT, Code.DOCKER_DOWN, Code.SWARM_NODE_SICK, Code.SWARM_NO_LEADER);
-    private static final Set<Code> SPLIT = Set.of(Code.TWO_LEADERS, Code.CHANGES_MAY_BE_DROPPED, Code.SWARM_NO_LEADER);
+    private static final Set<Code> SPLIT = Set.of(Code.TWO_LEADERS, Code.SWARM_NO_LEADER);
 
     /** What a Swarm shows that lacks a node. */
     private static final Set<Code> LACK = Set.of(
@@ -78,6 +79,7 @@ public final class Causes {
             new Row(Set.of(Code.WAITS_FOR_HOST), Reach.SAME_SUBJECT, Code.SERVICES_NOT_WHOLE),
             new Row(Set.of(Code.NODE_DOWN), Reach.SAME_SUBJECT, Code.NODE_PAUSED),
             new Row(Set.of(Code.NODE_DOWN), Reach.IF_ALONE, Code.WAITS_FOR_HOST, Code.DATA_PINNED),
+            new Row(Set.of(Code.HOST_SILENT), Reach.ALL, Code.WAITS_FOR_HOST, Code.DATA_PINNED),
             new Row(Set.of(Code.NODE_DOWN), Reach.ALL, LACK),
             new Row(HOST, Reach.ALL, Code.NO_MANAGER_MAY_FAIL, Code.SERVICES_UNKNOWN),
             // A force by hand. What it has cost comes first.
@@ -89,15 +91,18 @@ public final class Causes {
             new Row(Set.of(Code.SERVICE_UNREACHED), Reach.ALL, Code.REPAIR_REFUSED),
             // Addresses.
             new Row(Set.of(Code.SERVICES_NOT_WHOLE), Reach.ALL, Code.PORTS_SILENT),
-            new Row(Set.of(Code.PORTS_SILENT), Reach.ALL, Code.SERVICE_UNREACHED),
-            new Row(Set.of(Code.ADDRESS_LABEL_MISPLACED), Reach.ALL, Code.ADDRESS_NOT_SERVED),
+            new Row(Set.of(Code.SERVICE_UNREACHED), Reach.ALL, Code.PORTS_SILENT),
+            new Row(Set.of(Code.ADDRESS_NOT_SERVED), Reach.ALL, Code.ADDRESS_LABEL_MISPLACED),
             new Row(
                     Set.of(Code.TWO_MASTERS),
                     Reach.ALL,
                     Code.ADDRESS_CONFLICT,
                     Code.ADVERTS_REFUSED,
                     Code.ADVERTS_REWRITTEN),
-            new Row(Set.of(Code.HOST_SILENT, Code.INSTANCE_FAULT), Reach.ALL, Code.NOBODY_TAKES_OVER));
+            new Row(
+                    Set.of(Code.HOST_SILENT, Code.HOST_NOT_JOINED, Code.INSTANCE_FAULT),
+                    Reach.ALL,
+                    Code.NOBODY_TAKES_OVER));
 
     private Causes() {}
 
@@ -126,12 +131,28 @@ public final class Causes {
                 .toList();
     }
 
-    /** Each half of a split Swarm takes the other for lost, so its remedies would do harm. */
     private static Finding explained(Finding cause, List<Finding> effects) {
-        return cause.explaining(
-                cause.code() == Code.TWO_LEADERS
-                        ? effects.stream().map(Finding::withoutRemedy).toList()
-                        : effects);
+        if (cause.code() == Code.TWO_LEADERS) {
+            // Each half of a split Swarm takes the other for lost, so its remedies would do harm.
+            return cause.explaining(
+                    effects.stream().map(effect -> effect.withRemedy(List.of())).toList());
+        }
+        // Bringing the lost hosts back ends all their effects, so that is the one thing to do.
+        return Stream.concat(Stream.of(cause), effects.stream())
+                .filter(found -> found.code() == Code.HOST_SILENT)
+                .findFirst()
+                .map(lost -> cause.withRemedy(lost.remedy())
+                        .explaining(
+                                effects.stream().map(Causes::whileHostsAreLost).toList()))
+                .orElseGet(() -> cause.explaining(effects));
+    }
+
+    /** Keeps only the remedies that a person needs if the hosts cannot be brought back. */
+    private static Finding whileHostsAreLost(Finding effect) {
+        return switch (effect.code()) {
+            case WAITS_FOR_HOST, HEALING_BLOCKED, DOCKER_DOWN -> effect;
+            default -> effect.withRemedy(List.of());
+        };
     }
 
     /** Without a cause, a finding joins an earlier one of its code and subject: the same hook that fails on all hosts is one fault. */
@@ -144,7 +165,7 @@ public final class Causes {
                         .takeWhile(other -> !other.equals(effect))
                         .filter(other -> other.code() == effect.code()
                                 && other.code().scope() != Code.Scope.DOCTOR
-                                && other.subject().equals(effect.subject())));
+                                && (other.subject().equals(effect.subject()) || other.code() == Code.HOST_SILENT)));
     }
 
     private static Finding root(Finding finding, Map<Finding, Finding> causes) {

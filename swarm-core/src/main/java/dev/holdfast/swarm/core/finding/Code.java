@@ -21,8 +21,10 @@ public enum Code {
     NOBODY_TAKES_OVER(Severity.WARNING),
     /** An instance can't hold its addresses on this host. */
     INSTANCE_FAULT(Severity.WARNING, Scope.HOST),
-    /** A host that is known does not answer. */
-    HOST_SILENT(Severity.WARNING),
+    /** A host of the cluster does not answer. */
+    HOST_SILENT(Severity.ERROR),
+    /** The Swarm or the configuration names a host whose agent has never answered. */
+    HOST_NOT_JOINED(Severity.WARNING),
     /** Two hosts have the same priority. */
     DUPLICATE_PRIORITY(Severity.WARNING),
     /** The weights of the checks are too small to move an address. */
@@ -105,7 +107,7 @@ public enum Code {
     /** Two services claim one address. */
     ADDRESS_CLAIMED_TWICE(Severity.WARNING),
     /** No container is ready for an allowed address. */
-    ADDRESS_NOT_SERVED(Severity.WARNING),
+    ADDRESS_NOT_SERVED(Severity.ERROR),
     /** This host can't run an instance for an allowed address. */
     ADDRESS_UNUSABLE(Severity.WARNING),
     /** The configuration file does not exist. */
@@ -201,6 +203,11 @@ public enum Code {
     Code(Severity severity, Scope scope) {
         this.severity = severity;
         this.scope = scope;
+    }
+
+    /** Returns whether clients of the subject get no answer for as long as such a finding lasts. */
+    public boolean isOutage() {
+        return this == NO_MASTER || this == ADDRESS_NOT_SERVED || this == WAITS_FOR_HOST;
     }
 
     public Scope scope() {

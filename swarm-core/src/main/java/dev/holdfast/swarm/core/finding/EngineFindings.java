@@ -55,7 +55,7 @@ final class EngineFindings {
     }
 
     private static List<Finding> noLeader(String text) {
-        return List.of(new Finding(Code.SWARM_NO_LEADER, Finding.SWARM, text, "sudo holdfast heal status"));
+        return List.of(new Finding(Code.SWARM_NO_LEADER, Finding.SWARM, text, Advice.remedy(Code.SWARM_NO_LEADER)));
     }
 
     private static List<Finding> down(World world, SwarmSnapshot seen, String host) {
@@ -64,7 +64,7 @@ final class EngineFindings {
                     Code.DOCKER_DOWN,
                     host,
                     "the agent on " + host + " may not use Docker's socket, so it neither watches nor heals the Swarm",
-                    "sudo holdfast doctor"));
+                    "Run the agent as root, or add its user to the group docker."));
         }
         if (!world.memory().everInSwarm()) {
             return List.of();
@@ -75,7 +75,8 @@ final class EngineFindings {
                 host,
                 "Docker does not answer on " + host
                         + (master ? ", which is MASTER. Without track.swarm the address stays here" : ""),
-                "systemctl status docker" + (master ? "   # to move the address now: sudo holdfast handover" : "")));
+                "sudo systemctl start docker"
+                        + (master ? "   # to move the address now: sudo holdfast handover" : "")));
     }
 
     /** A Swarm with a single manager gets no warning, because that is obvious. */

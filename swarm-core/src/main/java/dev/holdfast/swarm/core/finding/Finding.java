@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.finding;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -38,12 +37,9 @@ public record Finding(
         return code.label() + "/" + subject + (code.scope() == Code.Scope.HOST && !host.isEmpty() ? "@" + host : "");
     }
 
-    /** {@return the worst of its own and that of its effects} */
+    /** Returns the severity of its code. No effect is worse than its cause. */
     public Code.Severity severity() {
-        return withItsEffects()
-                .map(each -> each.code.severity())
-                .min(Comparator.naturalOrder())
-                .orElseThrow();
+        return code.severity();
     }
 
     /** {@return this finding and those folded under it, each alone} */
@@ -57,15 +53,15 @@ public record Finding(
 
     /** {@return it as another host's} People paste a remedy into a shell, so none may come from there. */
     public Finding toldBy(String name) {
-        return new Finding(code, subject, text, List.of("sudo holdfast doctor   # on " + name), name, true, List.of());
+        return new Finding(code, subject, text, List.of(Advice.remedy(code, name)), name, true, List.of());
     }
 
     public Finding about(String otherSubject, String otherText) {
         return new Finding(code, otherSubject, otherText, remedy, host, remote, effects);
     }
 
-    Finding withoutRemedy() {
-        return new Finding(code, subject, text, List.of(), host, remote, effects);
+    Finding withRemedy(List<String> other) {
+        return new Finding(code, subject, text, other, host, remote, effects);
     }
 
     Finding explaining(List<Finding> others) {

@@ -60,7 +60,7 @@ public final class Findings {
 
     private static List<String> remedy(Reason reason, World world) {
         if (reason != Reason.JOIN_TOKEN_ROTATED && reason != Reason.JOIN_TOKEN_MISSING) {
-            return List.of("sudo holdfast heal status");
+            return List.of(Advice.remedy(Code.REPAIR_REFUSED));
         }
         OwnNode own = world.memory().roles().own();
         return List.of(

@@ -65,9 +65,6 @@ public sealed interface PeerRequest {
     /** Exchanges notes for the history: answered with {@link PeerReply.Notes}. */
     record Notes(PeerReply.Document letter) implements PeerRequest {}
 
-    /** Asks to send an event as an alert, which the caller can't: answered with {@link PeerReply.Done}. */
-    record Announce(PeerReply.Document event) implements PeerRequest {}
-
     /** Exchanges the member lists: answered with {@link PeerReply.Members}. */
     record Members(MemberList mine) implements PeerRequest {}
 

@@ -15,9 +15,16 @@ import java.util.Optional;
  *
  * @param members the names of the other hosts
  * @param round empty if the Swarm is not watched
+ * @param linkDown whether all interfaces that VRRP uses are down
  */
-record Sight(
-        String self, Moment now, List<String> members, Hosts hosts, Optional<Round> round, List<Finding> findings) {
+record HostSnapshot(
+        String self,
+        Moment now,
+        List<String> members,
+        Hosts hosts,
+        Optional<Round> round,
+        List<Finding> findings,
+        boolean linkDown) {
     Optional<World> world() {
         return round.map(Round::world);
     }
@@ -28,14 +35,11 @@ record Sight(
     }
 
     /** A host that has joined, but whose agent has never run, is not lost. */
-    Sight withoutNewcomers(Story story) {
+    HostSnapshot withoutNewcomers(Timeline timeline) {
         List<String> known = members.stream()
-                .filter(host -> hosts.named(host).isPresent()
-                        || story.notes().stream()
-                                .anyMatch(note -> note.host().equals(host)
-                                        || note.fact().key().equals(Fact.HOST + host)))
+                .filter(host -> hosts.named(host).isPresent() || timeline.knows(host))
                 .toList();
-        return new Sight(self, now, known, hosts, round, findings);
+        return new HostSnapshot(self, now, known, hosts, round, findings, linkDown);
     }
 
     List<String> silent() {

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class StoryTest {
+class TimelineTest {
     /** Notes are ten seconds apart: {@code a+x} says that host a sees x begin, {@code a-x} that it sees x end. */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -41,7 +41,7 @@ class StoryTest {
                     Duration.ZERO);
             notes.add(note(word.substring(0, 1), notes.size() * 10_000L, fact));
         }
-        assertThat(texts(Story.of(notes))).isEqualTo(told);
+        assertThat(texts(Timeline.of(notes))).isEqualTo(told);
     }
 
     @ParameterizedTest(name = "{0}")
@@ -63,7 +63,7 @@ class StoryTest {
                     .forEach(fact ->
                             notes.add(note("a", secondsLater * 1000L + 3000, fact.olderBy(Duration.ofSeconds(3)))));
         }
-        assertThat(texts(Story.of(notes))).isEqualTo(told);
+        assertThat(texts(Timeline.of(notes))).isEqualTo(told);
     }
 
     private static List<Fact> move(String self, String other, boolean taken, TransitionReason reason, String failing) {
@@ -83,7 +83,7 @@ class StoryTest {
         return new Note(host, host, millis, Instant.ofEpochMilli(millis), Duration.ZERO, fact);
     }
 
-    static String texts(Story story) {
-        return story.events().stream().map(Event::text).collect(Collectors.joining("; "));
+    static String texts(Timeline timeline) {
+        return timeline.events().stream().map(Event::text).collect(Collectors.joining("; "));
     }
 }

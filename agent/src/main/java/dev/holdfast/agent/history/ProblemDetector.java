@@ -35,8 +35,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Which of the things that a host sees belong in the history, in which words, and how long they must last first. Pure. */
-final class Troubles {
+/** Finds the problems that begin or end in a snapshot, and says how long each change must last before it is recorded. Pure. */
+final class ProblemDetector {
     private static final String QUORUM = "quorum";
     private static final String MANAGERS = "managers";
 
@@ -69,25 +69,25 @@ final class Troubles {
     /** A beginning or an end, which counts once it has been seen for {@code hold}. */
     record Change(Fact fact, Duration hold) {}
 
-    private final Sight sight;
+    private final HostSnapshot snapshot;
     private final String self;
     private final Map<String, Note> open;
     private final List<String> silent;
     private final Map<String, Change> seen = new LinkedHashMap<>();
 
-    private Troubles(Sight sight, Map<String, Note> open) {
-        this.sight = sight;
-        this.self = sight.self();
+    private ProblemDetector(HostSnapshot snapshot, Map<String, Note> open) {
+        this.snapshot = snapshot;
+        this.self = snapshot.self();
         this.open = open;
-        this.silent = sight.silent();
+        this.silent = snapshot.silent();
     }
 
-    /** {@return how the sight differs from the troubles that are {@code open} in the history} */
-    static List<Change> changes(Sight sight, Map<String, Note> open) {
-        Troubles now = new Troubles(sight, open);
+    /** {@return how the snapshot differs from the problems that are {@code open} in the history} */
+    static List<Change> changes(HostSnapshot snapshot, Map<String, Note> open) {
+        ProblemDetector now = new ProblemDetector(snapshot, open);
         now.hosts();
-        sight.round().ifPresent(now::swarm);
-        sight.findings().forEach(now::finding);
+        snapshot.round().ifPresent(now::swarm);
+        snapshot.findings().forEach(now::finding);
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
         open.values().forEach(note -> counts.merge(note.fact().kind(), 1, Integer::sum));
         List<Change> changes = new ArrayList<>();
@@ -111,8 +111,9 @@ final class Troubles {
     }
 
     private void hosts() {
-        if (silent.size() > 1
-                && silent.equals(sight.members())
+        // One of a pair can tell that the fault is its own only by its link.
+        if ((silent.size() > 1 || (snapshot.linkDown() && !silent.isEmpty()))
+                && silent.equals(snapshot.members())
                 && silent.stream().noneMatch(host -> open.containsKey(Fact.HOST + host))) {
             lose(
                     Fact.ALONE + self,
@@ -134,18 +135,19 @@ final class Troubles {
 
     /** An upgrade is no news. And after a start or a cut, the hosts are heard one by one: slowly, while they boot. */
     private void lose(String key, String host, String text) {
-        boolean justLost =
-                sight.silence(host).filter(time -> time.compareTo(A_WHILE) < 0).isPresent();
+        boolean justLost = snapshot.silence(host)
+                .filter(time -> time.compareTo(A_WHILE) < 0)
+                .isPresent();
         see(
                 Kind.HOST_LOST,
                 key,
                 text,
-                hasLeft(host) ? Duration.ZERO : sight.silence(host).orElse(Duration.ZERO),
+                hasLeft(host) ? Duration.ZERO : snapshot.silence(host).orElse(Duration.ZERO),
                 hasLeft(host) ? A_WHILE : justLost ? BRIEFLY : LONG);
     }
 
     private boolean hasLeft(String host) {
-        return sight.hosts().named(host).map(Hosts.Host::left).isPresent();
+        return snapshot.hosts().named(host).map(Hosts.Host::left).isPresent();
     }
 
     private void swarm(Round round) {
@@ -157,14 +159,14 @@ final class Troubles {
                 .or(() -> world.history()
                         .last(Action.FORCE)
                         .filter(entry -> entry.result() != Result.FAILURE
-                                && entry.ended().isWithin(BRIEFLY.multipliedBy(2), sight.now())));
-        if (poll != null && world.engine().is(SwarmState.NO_LEADER) && sight.isBlind()) {
+                                && entry.ended().isWithin(BRIEFLY.multipliedBy(2), snapshot.now())));
+        if (poll != null && world.engine().is(SwarmState.NO_LEADER) && snapshot.isBlind()) {
             // A host that returns has an old view, until it hears the one that has healed.
             boolean heardAll =
-                    silent.stream().allMatch(host -> sight.silence(host).isPresent());
+                    silent.stream().allMatch(host -> snapshot.silence(host).isPresent());
             Duration hold = force.isPresent() ? Duration.ZERO : heardAll ? BRIEFLY : A_WHILE;
             // Docker takes up to 45 s to notice the loss of a host.
-            Duration noticed = sight.now().since(poll.since());
+            Duration noticed = snapshot.now().since(poll.since());
             Duration age = losses().filter(time ->
                             time.compareTo(noticed) > 0 && time.minus(noticed).toMinutes() < 1)
                     .min(Comparator.naturalOrder())
@@ -175,7 +177,7 @@ final class Troubles {
             if (world.settings().heal().effectiveWitnesses().stream().allMatch(witness -> answers(witness, world))) {
                 lack(
                         Outage.of(world, world.engine().leaderSeen()).missing(),
-                        sinceLoss().orElse(sight.now().since(world.engine().leaderSeen())),
+                        sinceLoss().orElse(snapshot.now().since(world.engine().leaderSeen())),
                         hold);
             }
         } else if (!silent.isEmpty() && !world.nodes().stream().allMatch(SwarmNode::isReady)) {
@@ -191,10 +193,10 @@ final class Troubles {
                                     Duration.ZERO)));
         }
         // The force has its own line. Only the end of what it costs gets another.
-        force.ifPresent(entry -> see(Kind.FORCED, MANAGERS, "", sight.now().since(entry.begun()), Duration.ZERO));
+        force.ifPresent(entry -> see(Kind.FORCED, MANAGERS, "", snapshot.now().since(entry.begun()), Duration.ZERO));
         force.filter(entry -> !entry.call().tasks().isEmpty())
-                .ifPresent(entry ->
-                        see(Kind.SERVICES_DOWN, Fact.SERVICES, "", sight.now().since(entry.begun()), Duration.ZERO));
+                .ifPresent(entry -> see(
+                        Kind.SERVICES_DOWN, Fact.SERVICES, "", snapshot.now().since(entry.begun()), Duration.ZERO));
     }
 
     private static boolean answers(Witness witness, World world) {
@@ -210,7 +212,7 @@ final class Troubles {
     /** {@return how long ago each host was lost, if lately} It dies up to a second after its last report. */
     private Stream<Duration> losses() {
         return silent.stream()
-                .flatMap(host -> sight.silence(host).stream())
+                .flatMap(host -> snapshot.silence(host).stream())
                 .filter(time -> time.compareTo(BLAME) < 0)
                 .map(time -> time.minusSeconds(1));
     }
@@ -231,7 +233,7 @@ final class Troubles {
     }
 
     private boolean finds(Code code, String service) {
-        return sight.findings().stream()
+        return snapshot.findings().stream()
                 .anyMatch(found -> found.code() == code && found.subject().equals(service));
     }
 
@@ -264,12 +266,12 @@ final class Troubles {
         Kind kind = switch (code) {
             case FORCED_BY_OTHERS, QUORUM_OVERRULED -> Kind.FORCED;
             case REPAIR_REFUSED -> Kind.REFUSED;
-            case RESTART_PENDING, HEALING_BLOCKED, HOOK_FAILED, PORT_NOT_AT_VIP -> Kind.TO_DO;
-            default -> code.severity() == Code.Severity.ERROR ? Kind.ERROR : null;
+            default -> code.severity() == Code.Severity.ERROR ? Kind.ERROR : Kind.TO_DO;
         };
         // The hosts share their settings, so they tend to have the same thing to do.
         String key = kind == Kind.TO_DO ? code.label() + "/" + found.subject() : found.key();
-        if (kind == null || (hasOtherLine(found) && !open.containsKey(key))) {
+        boolean explained = hasOtherLine(found) || (kind == Kind.TO_DO && (!silent.isEmpty() || snapshot.isBlind()));
+        if (explained && !open.containsKey(key)) {
             return;
         }
         String text = code == Code.SWARM_NO_LEADER
@@ -279,27 +281,28 @@ final class Troubles {
         Duration age = code == Code.WAITS_FOR_HOST && !open.containsKey(Fact.SERVICES)
                 ? sinceLoss().orElse(Duration.ZERO)
                 : Duration.ZERO;
-        see(kind, key, text + " [" + code.label() + "]", age, hold(found));
+        see(kind, key, text + " [" + code.label() + "]", age, kind == Kind.TO_DO ? LONG : hold(found));
     }
 
     private static Duration hold(Finding found) {
         return switch (found.code()) {
             case DOCKER_DOWN, WAITS_FOR_HOST -> A_WHILE;
-            case SWARM_NO_LEADER, RESTART_PENDING, HEALING_BLOCKED, PORT_NOT_AT_VIP -> LONG;
+            case SWARM_NO_LEADER -> LONG;
             default -> FROM_LEADER.contains(found.code()) || found.host().isEmpty() ? LONG : BRIEFLY;
         };
     }
 
     private boolean hasOtherLine(Finding found) {
         return switch (found.code()) {
-            case SWARM_NO_LEADER, HEALING_BLOCKED -> open.containsKey(QUORUM);
-            case NODE_DOWN -> !silent.isEmpty() || sight.anotherReports(SwarmState.DOCKER_DOWN);
+            case HOST_SILENT -> true;
+            case SWARM_NO_LEADER -> open.containsKey(QUORUM);
+            case NODE_DOWN -> !silent.isEmpty() || snapshot.anotherReports(SwarmState.DOCKER_DOWN);
             case SERVICES_NOT_WHOLE -> finds(Code.WAITS_FOR_HOST, found.subject());
             default -> false;
         };
     }
 
-    /** {@return the end of a trouble that is not seen; empty if this host can't tell} */
+    /** {@return the end of a problem that is not seen; empty if this host can't tell} */
     private Optional<Change> end(Fact began) {
         String key = began.key();
         String subject = key.substring(key.indexOf('/') + 1);
@@ -310,18 +313,18 @@ final class Troubles {
                     yield over(
                             Kind.HOST_BACK,
                             key,
-                            silent.equals(sight.members()) ? "" : self + " hears other hosts again",
+                            silent.equals(snapshot.members()) ? "" : self + " hears other hosts again",
                             // An agent that starts knows no members until its channel is open.
-                            sight.members().isEmpty() ? A_WHILE : Duration.ZERO);
+                            snapshot.members().isEmpty() ? A_WHILE : Duration.ZERO);
                 }
-                yield sight.members().contains(subject)
+                yield snapshot.members().contains(subject)
                         ? over(Kind.HOST_BACK, key, subject + " is back", Duration.ZERO)
                         : over(Kind.HOST_BACK, key, "", A_WHILE);
             }
             case QUORUM_LOST -> {
-                boolean back = sight.anotherReports(SwarmState.HAS_LEADER)
-                        || sight.world().filter(World::hasLeader).isPresent();
-                yield sight.isBlind()
+                boolean back = snapshot.anotherReports(SwarmState.HAS_LEADER)
+                        || snapshot.world().filter(World::hasLeader).isPresent();
+                yield snapshot.isBlind()
                         ? Optional.empty()
                         : over(
                                 Kind.QUORUM_BACK,
@@ -329,14 +332,14 @@ final class Troubles {
                                 back ? "the Swarm has a leader again, as " + self + " sees" : "",
                                 Duration.ZERO);
             }
-            case SERVICES_DOWN -> sight.isBlind() ? Optional.empty() : servicesBack();
+            case SERVICES_DOWN -> snapshot.isBlind() ? Optional.empty() : servicesBack();
             case FORCED -> key.equals(MANAGERS) ? managersBack() : over(Kind.FORCED, key, "", LONG);
             case TO_DO ->
-                sight.isBlind()
+                snapshot.isBlind()
                         ? Optional.empty()
                         : over(Kind.DONE, key, "the warning " + label + " is over (" + subject + ")", LONG);
             case ERROR ->
-                (sight.isBlind() && FROM_LEADER.contains(Code.of(label)))
+                (snapshot.isBlind() && FROM_LEADER.contains(began.code()))
                                 || (key.startsWith(Fact.WAITS) && finds(Code.SERVICES_NOT_WHOLE, subject))
                         ? Optional.empty()
                         : over(
@@ -351,11 +354,11 @@ final class Troubles {
     }
 
     private Optional<Change> managersBack() {
-        List<SwarmNode> managers = sight.world().stream()
+        List<SwarmNode> managers = snapshot.world().stream()
                 .flatMap(world -> world.nodes().stream())
                 .filter(SwarmNode::isManagerByRole)
                 .toList();
-        if (sight.isBlind() || !managers.stream().allMatch(node -> node.manager() != null && node.isHealthy())) {
+        if (snapshot.isBlind() || !managers.stream().allMatch(node -> node.manager() != null && node.isHealthy())) {
             return Optional.empty();
         }
         String names = Excerpt.join(
@@ -368,7 +371,7 @@ final class Troubles {
     }
 
     private Optional<Change> servicesBack() {
-        ServiceHealth health = sight.world()
+        ServiceHealth health = snapshot.world()
                 .filter(World::hasLeader)
                 .flatMap(ServiceHealth::of)
                 .orElse(null);

@@ -15,12 +15,12 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The latest notes of all hosts. Two notebooks that have traded letters hold the same. Thread-safe, and without I/O.
+ * The latest notes of all hosts. Two event logs that have traded letters hold the same. Thread-safe, and without I/O.
  *
  * <p>Wall clocks may be wrong, so a hybrid logical clock orders the notes. It counts milliseconds, never goes back, and jumps ahead to any
  * later clock that it hears of. So whatever a host writes after an exchange comes after all that the other host had written.
  */
-final class Notebook {
+final class EventLog {
     static final int MAX_NOTES = 1_000;
 
     /** A host that flaps must not push out what the others have seen. */
@@ -42,25 +42,25 @@ final class Notebook {
     private Duration clockSet = Duration.ZERO;
     private long clockAtStart;
     private long lastOrder;
-    private Story story = Story.of(List.of());
+    private Timeline timeline = Timeline.of(List.of());
 
     /**
-     * What one notebook tells another.
+     * What one event log tells another.
      *
      * @param known the order of the latest note that it has of each run
      * @param notes the oldest of those that the other lacks
      */
     record Letter(long clock, Map<String, Long> known, List<Note> notes) {}
 
-    Notebook(String run, Supplier<Moment> time) {
+    EventLog(String run, Supplier<Moment> time) {
         this.run = run;
         this.time = time;
         this.started = time.get();
     }
 
     /** {@return the notes as events} It is the same object until they change. */
-    synchronized Story story() {
-        return story;
+    synchronized Timeline timeline() {
+        return timeline;
     }
 
     /** {@return the new notes} If the wall clock was set, there is at least one, which corrects the earlier times of this run. */
@@ -82,6 +82,10 @@ final class Notebook {
         return written;
     }
 
+    synchronized AlertHistory alertHistory(String receiver) {
+        return AlertHistory.of(timeline, receiver, clock(time.get().wall().toEpochMilli()));
+    }
+
     private long clock(long atLeast) {
         long passed = time.get().since(started).toMillis();
         clockAtStart = Math.max(clockAtStart, Math.clamp(atLeast, 0, MAX_CLOCK) - passed);
@@ -99,8 +103,8 @@ final class Notebook {
             notes.removeFirst();
         }
         List<Note> kept = List.copyOf(notes);
-        if (!kept.equals(story.notes())) {
-            story = Story.of(kept);
+        if (!kept.equals(timeline.notes())) {
+            timeline = Timeline.of(kept);
         }
     }
 
@@ -126,7 +130,7 @@ final class Notebook {
                 lacking);
     }
 
-    /** Trades letters with another notebook; {@return whether both have all notes now} */
+    /** Trades letters with another event log; {@return whether both have all notes now} */
     boolean exchange(Function<Letter, Optional<Letter>> other) {
         Letter mine = greeting();
         for (int i = 0; i <= 2 * MAX_NOTES / MAX_PER_LETTER; i++) {

@@ -24,14 +24,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class NotebookTest {
+class EventLogTest {
     private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
 
     private final Map<String, Duration> wrongBy = new HashMap<>();
     private Moment now = new Moment(0, NOON);
 
-    private Notebook notebook(String host) {
-        return new Notebook(
+    private EventLog log(String host) {
+        return new EventLog(
                 host, () -> new Moment(now.nanos(), now.wall().plus(wrongBy.getOrDefault(host, Duration.ZERO))));
     }
 
@@ -39,7 +39,7 @@ class NotebookTest {
         return List.of(new Fact(step, Event.Kind.ERROR, "x", text, Duration.ZERO));
     }
 
-    private static void exchange(Notebook one, Notebook other) {
+    private static void exchange(EventLog one, EventLog other) {
         assertThat(one.exchange(letter -> Optional.of(other.answer(letter)))).isTrue();
     }
 
@@ -47,10 +47,10 @@ class NotebookTest {
     void exactlyOneHostAnnouncesHoweverTheStepsInterleave() {
         for (int seed = 0; seed < 500; seed++) {
             Random random = new Random(seed);
-            Map<String, Notebook> hosts = new TreeMap<>();
+            Map<String, EventLog> hosts = new TreeMap<>();
             for (String host : List.of("a", "b", "c")) {
                 wrongBy.put(host, Duration.ofDays(random.nextInt(-1, 2)));
-                hosts.put(host, notebook(host));
+                hosts.put(host, log(host));
             }
             for (Fact.Step step : List.of(Fact.Step.BEGINS, Fact.Step.ENDS)) {
                 List<Event> announced = new ArrayList<>();
@@ -60,7 +60,7 @@ class NotebookTest {
                     Deque<Runnable> steps = new ArrayDeque<>();
                     steps.add(() -> written.addAll(own.write(host, fact(step, "x"))));
                     hosts.values().forEach(other -> steps.add(() -> exchange(own, other)));
-                    steps.add(() -> own.story().toldBy(written.getFirst()).ifPresent(announced::add));
+                    steps.add(() -> own.timeline().entriesAfter(-1).stream().filter(entry -> written.contains(entry.note())).forEach(entry -> announced.add(entry.event())));
                     work.add(steps);
                 });
                 while (!work.isEmpty()) {
@@ -77,8 +77,8 @@ class NotebookTest {
     @ValueSource(ints = {-20_000, -1, 400})
     void aWrongClockKeepsTheOrderAndItsTimesAreMendedWhenItIsSet(int days) {
         wrongBy.put("pi", Duration.ofDays(days));
-        Notebook a = notebook("a");
-        Notebook pi = notebook("pi");
+        EventLog a = log("a");
+        EventLog pi = log("pi");
         exchange(pi, a);
         pi.write("pi", fact(Fact.Step.BEGINS, "down"));
         now = now.plus(Duration.ofSeconds(10));
@@ -88,13 +88,13 @@ class NotebookTest {
         now = now.plus(Duration.ofSeconds(10));
         a.write("a", fact(Fact.Step.ENDS, "up"));
         exchange(pi, a);
-        assertThat(StoryTest.texts(a.story())).isEqualTo("down; up");
+        assertThat(TimelineTest.texts(a.timeline())).isEqualTo("down; up");
 
         wrongBy.clear();
         pi.write("pi", List.of());
         exchange(pi, a);
-        assertThat(StoryTest.texts(a.story())).isEqualTo("down; up, after 30 s");
-        assertThat(a.story().events().getFirst().at()).isEqualTo(NOON);
+        assertThat(TimelineTest.texts(a.timeline())).isEqualTo("down; up, after 30 s");
+        assertThat(a.timeline().events().getFirst().at()).isEqualTo(NOON);
         assertThat(pi.write("pi", List.of())).isEmpty();
     }
 
@@ -102,21 +102,21 @@ class NotebookTest {
     void fullNotebooksAgreeAndAHostThatFlapsPushesOutOnlyItsOwn() {
         List<Fact> flood =
                 Collections.nCopies(2_000, fact(Fact.Step.HAPPENS, "flap").getFirst());
-        Notebook a = notebook("a");
+        EventLog a = log("a");
         a.write("a", fact(Fact.Step.HAPPENS, "force"));
         for (String host : List.of("b", "c", "d", "e")) {
-            assertThat(StoryTest.texts(a.story())).startsWith("force");
-            Notebook other = notebook(host);
+            assertThat(TimelineTest.texts(a.timeline())).startsWith("force");
+            EventLog other = log(host);
             other.write(host, flood);
             exchange(other, a);
-            assertThat(other.story().notes()).isEqualTo(a.story().notes());
+            assertThat(other.timeline().notes()).isEqualTo(a.timeline().notes());
         }
-        assertThat(a.story().notes()).hasSize(Notebook.MAX_NOTES);
+        assertThat(a.timeline().notes()).hasSize(EventLog.MAX_NOTES);
     }
 
     @Test
     void aLiarStopsNeitherTheClockNorAnExchange() {
-        Notebook a = notebook("a");
+        EventLog a = log("a");
         Note lie = new Note(
                 "x",
                 "x",
@@ -125,35 +125,37 @@ class NotebookTest {
                 Duration.ZERO,
                 fact(Fact.Step.HAPPENS, "lie").getFirst());
         assertThat(a.exchange(
-                        _ -> Optional.of(new Notebook.Letter(Long.MAX_VALUE, Map.of(), Collections.nCopies(99, lie)))))
+                        _ -> Optional.of(new EventLog.Letter(Long.MAX_VALUE, Map.of(), Collections.nCopies(99, lie)))))
                 .isFalse();
         a.write("a", fact(Fact.Step.HAPPENS, "one"));
         a.write("a", fact(Fact.Step.HAPPENS, "two"));
-        assertThat(StoryTest.texts(a.story())).isEqualTo("one; two");
+        assertThat(TimelineTest.texts(a.timeline())).isEqualTo("one; two");
     }
 
     @Test
     void theFileIsBoundedAndOutlivesFailedWritesAndTornLines(@TempDir Path folder) throws IOException {
         Path path = Files.createDirectory(folder.resolve(NoteFile.NAME));
         NoteFile file = new NoteFile(folder);
-        Notebook a = notebook("a");
+        EventLog a = log("a");
         a.write("a", fact(Fact.Step.HAPPENS, "one"));
-        file.save(a.story().notes());
+        file.save(a.timeline().notes());
         Files.delete(path);
-        file.save(a.story().notes());
+        file.save(a.timeline().notes());
         Files.writeString(path, "null\n{}\n{\"host\":\"a", StandardOpenOption.APPEND);
         a.write("a", fact(Fact.Step.HAPPENS, "two"));
-        file.save(a.story().notes());
-        assertThat(new NoteFile(folder).load()).hasSize(2).isEqualTo(a.story().notes());
+        file.save(a.timeline().notes());
+        assertThat(new NoteFile(folder).load())
+                .hasSize(2)
+                .isEqualTo(a.timeline().notes());
 
         for (int i = 0; i < 8; i++) {
             a.write(
                     "a",
                     Collections.nCopies(
-                            Notebook.MAX_PER_HOST,
+                            EventLog.MAX_PER_HOST,
                             fact(Fact.Step.HAPPENS, "flap").getFirst()));
-            file.save(a.story().notes());
+            file.save(a.timeline().notes());
         }
-        assertThat(Files.readAllLines(path).size()).isLessThanOrEqualTo(2 * Notebook.MAX_NOTES);
+        assertThat(Files.readAllLines(path).size()).isLessThanOrEqualTo(2 * EventLog.MAX_NOTES);
     }
 }

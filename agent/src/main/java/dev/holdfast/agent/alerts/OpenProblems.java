@@ -1,0 +1,139 @@
+package dev.holdfast.agent.alerts;
+
+import dev.holdfast.agent.history.AlertHistory;
+import dev.holdfast.agent.history.Receipt;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.time.Moment;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Debounces the cluster's findings. A problem fires once it has lasted for its hold, and is resolved once it has been absent for
+ * {@link #RESOLVE}. A cause silences the effects that add nothing to it. Pure.
+ */
+final class OpenProblems {
+    /** How long a problem must be absent. Shorter gaps neither resolve it nor restart its hold. */
+    static final Duration RESOLVE = Duration.ofSeconds(29);
+
+    /** Longer than the restart of an agent. */
+    private static final Duration HOST_HOLD = Duration.ofSeconds(9);
+
+    /** Longer than an election, a usual deployment, or Docker's first health check. */
+    private static final Duration ERROR_HOLD = Duration.ofSeconds(39);
+
+    /** Applies to warnings, and to errors while the cluster recovers. */
+    private static final Duration LONG_HOLD = Duration.ofMinutes(2);
+
+    private final Map<Integer, Problem> problems = new LinkedHashMap<>();
+
+    private static final class Problem {
+        private final Moment since;
+        private Finding finding;
+        private boolean silenced;
+        private boolean firing;
+        private @Nullable Moment absentSince;
+
+        Problem(Finding finding, Moment since) {
+            this.finding = finding;
+            this.since = since;
+        }
+    }
+
+    /** Returns an id that ignores who found the problem: the same fault on several hosts is one problem. */
+    static int id(Finding found) {
+        return Receipt.id(found.code().label() + "/" + found.subject());
+    }
+
+    void clear() {
+        problems.clear();
+    }
+
+    void update(ClusterState cluster, AlertHistory history, Moment now) {
+        Set<Integer> present = new HashSet<>();
+        List<String> lost = cluster.lostHosts();
+        for (Finding cause : cluster.report().problems()) {
+            for (Finding found : cause.withItsEffects().toList()) {
+                // A message that arrives has no need to say that messages fail.
+                if (found.code() == Code.ALERTS_FAILING || !present.add(id(found))) {
+                    continue;
+                }
+                Problem problem = problems.computeIfAbsent(id(found), _ -> new Problem(found, now));
+                problem.finding = found;
+                problem.absentSince = null;
+                problem.silenced = isSilenced(found, cause, lost);
+                problem.firing |= history.last().problems().contains(id(found))
+                        || (!problem.silenced && !problem.since.isWithin(hold(found, cluster, history), now));
+            }
+        }
+        problems.forEach((id, problem) -> {
+            if (!present.contains(id) && problem.absentSince == null) {
+                problem.absentSince = now;
+            }
+        });
+        problems.values()
+                .removeIf(problem -> problem.absentSince != null && !problem.absentSince.isWithin(RESOLVE, now));
+    }
+
+    /** An effect is news only if clients lose something else by it. Warnings wait until all hosts are back. */
+    private static boolean isSilenced(Finding found, Finding cause, List<String> lost) {
+        if (found.code() == Code.HOST_SILENT) {
+            return false;
+        }
+        if (id(found) == id(cause)) {
+            return !isError(found) && !lost.isEmpty();
+        }
+        return !isError(found)
+                || lost.contains(found.subject())
+                || cause.withItsEffects()
+                        .takeWhile(other -> id(other) != id(found))
+                        .anyMatch(other -> isError(other)
+                                && other.subject().equals(found.subject())
+                                && !found.code().isOutage());
+    }
+
+    private static Duration hold(Finding found, ClusterState cluster, AlertHistory history) {
+        if (found.code() == Code.HOST_SILENT) {
+            return HOST_HOLD;
+        }
+        boolean mayPass = history.recovering()
+                && !(found.code() == Code.SWARM_NO_LEADER
+                        && cluster.isHealWithheld()
+                        && !cluster.lostHosts().isEmpty());
+        return isError(found) && !mayPass ? ERROR_HOLD : LONG_HOLD;
+    }
+
+    static boolean isError(Finding found) {
+        return found.severity() == Code.Severity.ERROR;
+    }
+
+    /** Returns the problems that a message would list, errors first. */
+    List<Finding> firing() {
+        return problems.values().stream()
+                .filter(problem -> problem.firing)
+                .map(problem -> problem.finding)
+                .sorted(Comparator.comparing(Finding::severity)
+                        .thenComparing(Finding::code)
+                        .thenComparing(Finding::subject))
+                .limit(Receipt.MAX_IDS)
+                .toList();
+    }
+
+    /** Returns whether the latest report had this problem. */
+    boolean isPresent(Finding found) {
+        Problem problem = problems.get(id(found));
+        return problem != null && problem.absentSince == null;
+    }
+
+    /** Returns whether no problem is about to fire or to be resolved. */
+    boolean isSettled() {
+        return problems.values().stream()
+                .allMatch(problem -> problem.absentSince == null && (problem.firing || problem.silenced));
+    }
+}

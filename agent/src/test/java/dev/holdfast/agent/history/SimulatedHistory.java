@@ -1,0 +1,78 @@
+package dev.holdfast.agent.history;
+
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.gate.OwnReport;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.Hosts;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/** One host's real event log and observer on a virtual clock, without threads or I/O. */
+public final class SimulatedHistory {
+    private final String self;
+    private final Supplier<Moment> clock;
+    private final EventLog log;
+    private final Observer observer;
+    private final Map<String, Hosts.Host> heard = new TreeMap<>();
+
+    public SimulatedHistory(String self, Supplier<Moment> clock) {
+        this.self = self;
+        this.clock = clock;
+        this.log = new EventLog(self, clock);
+        this.observer = new Observer(clock.get());
+    }
+
+    public void exchange(SimulatedHistory other) {
+        heard.put(other.self, Hosts.Host.of(OwnReport.withoutSwarm(other.self, false), clock.get()));
+        log.exchange(letter -> Optional.of(other.log.answer(letter)));
+    }
+
+    public void observe(List<String> members, List<Finding> findings) {
+        Hosts hosts = new Hosts(false, 3, List.copyOf(heard.values()), Set.of(), Map.of());
+        log.write(
+                self,
+                observer.look(
+                        new HostSnapshot(self, clock.get(), members, hosts, Optional.empty(), findings, false),
+                        log.timeline()));
+    }
+
+    public void force() {
+        write(new Fact(Fact.Step.HAPPENS, Event.Kind.FORCED, "force/1", self + " forces", Duration.ZERO));
+    }
+
+    public void takeOver() {
+        write(new Fact(
+                Fact.Step.HAPPENS,
+                Event.Kind.ADDRESS_MOVED,
+                "address",
+                self + " takes over",
+                Duration.ZERO,
+                Duration.ofMillis(3_600),
+                null));
+    }
+
+    public void notice(String text) {
+        write(Fact.notice(text, text));
+    }
+
+    public void delivered(String receiver, Receipt receipt) {
+        write(Fact.delivered(receiver, receipt));
+    }
+
+    private void write(Fact fact) {
+        log.write(self, List.of(fact));
+    }
+
+    public AlertHistory alertHistory(String receiver) {
+        return log.alertHistory(receiver);
+    }
+
+    public List<Event> events() {
+        return log.timeline().events();
+    }
+}

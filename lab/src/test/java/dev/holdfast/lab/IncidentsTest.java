@@ -1,0 +1,231 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Counts the messages that a real HTTP receiver gets for typical incidents, with the set-up that init and join write. */
+@EndToEnd
+@Tag("soak")
+class IncidentsTest {
+    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Duration OUTAGE = Duration.ofSeconds(70);
+
+    /** Longer than a retry, and than the hold of an error. */
+    private static final Duration QUIET = Duration.ofSeconds(50);
+
+    private static final String ALL_WELL = "All is well again";
+
+    private final List<Message> messages = new CopyOnWriteArrayList<>();
+    private final List<AgentProcess> agents = new ArrayList<>();
+    private final AgentCluster joined = new AgentCluster();
+
+    private record Message(String title, boolean urgent, String text) {}
+
+    @Test
+    void aPulledCableGivesTwoMessages(Lab lab) {
+        Host master = startSwarm(lab).managers().getFirst().host();
+
+        master.link().unplug();
+        awaitMessages(1);
+        assertQuiet(OUTAGE);
+        master.link().plug();
+        awaitAllWell();
+
+        assertThat(messages).extracting(Message::title).containsExactly("m1 is down", ALL_WELL);
+        assertThat(messages.getFirst().text())
+                .contains("Clients reach " + AgentCluster.VIP + " on m2", "Switch on m1")
+                .doesNotContain("quorum");
+        assertThat(messages.getLast().text()).contains("m1 was cut off").containsPattern("Clients waited up to \\d s");
+        assertThat(history()).contains("m1 is cut off").doesNotContain("quorum-lost");
+    }
+
+    @Test
+    void aHealIsToldInOrder(Lab lab) {
+        SwarmCluster cluster = startSwarm(lab);
+        List<Dockerd> lost = cluster.managers().subList(0, 2);
+        Dockerd survivor = cluster.managers().getLast();
+        // Holdfast heals at once only if a service is lost with the hosts.
+        survivor.docker("node", "update", "--availability=pause", "m3");
+        Swarm.createService(survivor, "app", 1);
+        Await.until(
+                "the service to run",
+                LIMIT,
+                () -> survivor.docker("service", "ps", "app", "--format={{.CurrentState}}")
+                        .contains("Running"));
+        survivor.docker("node", "update", "--availability=active", "m3");
+        assertQuiet(Duration.ofSeconds(15));
+
+        lost.forEach(engine -> engine.host().link().cut());
+        agents.subList(0, 2).forEach(agent -> agent.process().kill());
+        lost.forEach(Dockerd::kill);
+        Await.until(
+                "the services to be back",
+                LIMIT,
+                () -> agents.getLast()
+                        .cluster()
+                        .path("history")
+                        .findValuesAsText("kind")
+                        .contains("services-back"));
+        System.out.println(agents.getLast().command("status"));
+        lost.forEach(engine -> engine.host().link().mend());
+        lost.forEach(engine -> engine.relaunch(lab));
+        lost.forEach(Dockerd::awaitReady);
+        agents.subList(0, 2).forEach(AgentProcess::restart);
+        awaitAllWell();
+
+        assertThat(SwarmCluster.reachableManagers(survivor)).isEqualTo(3);
+        assertThat(messages)
+                .extracting(Message::title)
+                .hasSizeLessThanOrEqualTo(4)
+                .startsWith("2 of 3 hosts are down", "m3 is repairing the Swarm")
+                .endsWith(ALL_WELL);
+        assertThat(messages.getFirst().text()).contains("Holdfast will repair it", "Switch on m1 and m2");
+        assertThat(messages.getLast().text()).contains("Clients waited up to");
+    }
+
+    @Test
+    void aSwitchThatWasOffGivesOneMessage(Lab lab) {
+        List<Host> hosts = SwarmCluster.hosts(startSwarm(lab).managers());
+
+        hosts.forEach(host -> host.link().cut());
+        assertQuiet(OUTAGE);
+        hosts.forEach(host -> host.link().mend());
+        awaitAllWell();
+
+        assertThat(messages).hasSize(1);
+        assertThat(messages.getFirst().text()).contains("m1, m2 and m3 were cut off", "Clients waited up to 1 min");
+    }
+
+    @Test
+    void twoDeadDnsContainersAreUrgent(Lab lab) {
+        receiveOn(lab.gateway(), lab);
+        List<Dockerd> engines = List.of(Dockerd.start(lab.host("a"), lab), Dockerd.start(lab.host("b"), lab));
+        engines.forEach(Examples::composeDnsmasq);
+        engines.forEach(engine -> agents.add(joined.add(engine, alertKeys())));
+        agents.getFirst().command("address", "allow", Examples.ADDRESS);
+        Map<Dockerd, String> containers =
+                engines.stream().collect(Collectors.toMap(engine -> engine, Examples::awaitHealthy));
+        awaitHealthy();
+        assertThat(agents.getFirst().command("status", "--check")).doesNotContain("Swarm");
+
+        containers.forEach((engine, id) -> engine.docker("kill", id));
+        awaitMessages(1);
+        assertThat(agents.getLast().tryCommand("status", "--check").exit()).isOne();
+        containers.forEach((engine, id) -> engine.docker("start", id));
+        awaitAllWell();
+
+        assertThat(messages).extracting(Message::urgent).containsExactly(true, false);
+        assertThat(messages.getFirst().text()).contains("Clients of " + Examples.ADDRESS + " get no answer");
+        assertThat(messages.getLast().text()).contains("Clients waited up to");
+    }
+
+    @Test
+    void strayAdvertsFromManySendersGiveOneMessage(Lab lab) {
+        receiveOn(lab.gateway(), lab);
+        Stream.of("a", "b", "c").forEach(name -> agents.add(joined.add(lab.host(name), alertKeys())));
+        awaitHealthy();
+        JsonNode instance = agents.getFirst().status().at("/instances/0");
+        List<Runnable> senders = new ArrayList<>();
+        for (int i = 0; i < 30; i++) {
+            Host stranger = lab.host("s" + i);
+            RawVrrp raw = RawVrrp.open(stranger);
+            lab.closeWithLab(raw);
+            senders.add(() -> raw.send(StrangerTest.advert(stranger, instance, 250), 255));
+        }
+
+        AtomicInteger sent = new AtomicInteger();
+        try (ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor()) {
+            var _ = timer.scheduleAtFixedRate(
+                    () -> senders.get(sent.getAndIncrement() % senders.size()).run(), 0, 250, TimeUnit.MILLISECONDS);
+            Await.until("four minutes of adverts", LIMIT, () -> sent.get() >= 4 * 240);
+        }
+
+        assertThat(messages).hasSize(1);
+        assertThat(history().lines().filter(line -> line.contains("adverts-refused")))
+                .hasSizeBetween(1, agents.size());
+    }
+
+    private SwarmCluster startSwarm(Lab lab) {
+        SwarmCluster cluster = SwarmCluster.start(lab, 3, 0);
+        receiveOn(cluster.gateway(), lab);
+        Dockerd first = cluster.managers().getFirst();
+        first.docker("service", "rm", "web");
+        Swarm.createWebService(first, "page", Swarm.AT_PORT_80_OF_EACH_HOST);
+        for (Dockerd engine : cluster.engines()) {
+            agents.add(joined.add(engine, alertKeys() + "holdfast.swarm." + engine.restartSetting() + "\n"));
+        }
+        lab.awaitSoleHolder(first.host(), AgentCluster.VIP, LIMIT);
+        awaitHealthy();
+        return cluster;
+    }
+
+    private static String alertKeys() {
+        return "holdfast.alerts { url = \"http://" + Lab.GATEWAY + ":8000/\", format = ntfy }\n";
+    }
+
+    private void receiveOn(Host host, Lab lab) {
+        HttpServer server = host.call(() -> HttpServer.create(new InetSocketAddress(8000), 0, "/", exchange -> {
+            try (exchange) {
+                Message message = new Message(
+                        exchange.getRequestHeaders().getFirst("X-Title"),
+                        "high".equals(exchange.getRequestHeaders().getFirst("X-Priority")),
+                        new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+                System.out.println(Instant.now() + " " + message);
+                messages.add(message);
+                exchange.sendResponseHeaders(200, -1);
+            }
+        }));
+        server.start();
+        lab.closeWithLab(() -> server.stop(0));
+    }
+
+    private void awaitHealthy() {
+        // As the documents say, because the file holds the URL.
+        agents.getFirst().host().exec("chmod", "600", "holdfast.conf");
+        agents.getFirst().command("reload");
+        agents.forEach(agent -> Await.untilEqual(
+                "the problems", OUTAGE, () -> agent.cluster().path("problems").toString(), "[]"));
+        assertThat(messages).isEmpty();
+    }
+
+    private void awaitMessages(int count) {
+        Await.until(count + " messages", LIMIT, () -> messages.size() >= count);
+    }
+
+    private void awaitAllWell() {
+        Await.until(
+                "the last message",
+                LIMIT,
+                () -> messages.stream().anyMatch(message -> message.title().startsWith(ALL_WELL)));
+        assertQuiet(QUIET);
+        System.out.println(history());
+        assertThat(agents.getFirst().cluster().path("problems")).isEmpty();
+    }
+
+    private void assertQuiet(Duration time) {
+        int count = messages.size();
+        Await.holdsFor("no further message", time, () -> messages.size() == count);
+    }
+
+    private String history() {
+        return agents.getFirst().command("history");
+    }
+}

@@ -1,0 +1,79 @@
+package dev.holdfast.swarm.core.finding;
+
+import java.util.Optional;
+
+/** Says in general terms what a kind of finding means for clients, and what to do about it. No remedy here has text from another host. */
+public final class Advice {
+    private Advice() {}
+
+    /** Returns what clients notice; empty if the finding does not affect them by itself. */
+    public static Optional<String> impact(Finding found) {
+        String clients = "Clients of " + found.subject();
+        if (found.code().isOutage()) {
+            return Optional.of(clients + " get no answer.");
+        }
+        return switch (found.code()) {
+            case TWO_MASTERS, ADDRESS_CONFLICT -> Optional.of(clients + " may reach the wrong host.");
+            case SERVICES_NOT_WHOLE, SERVICE_UNREACHED, NETWORK_BROKEN -> Optional.of(clients + " may get no answer.");
+            case DATA_LEFT_BEHIND -> Optional.of(clients + " do not see their earlier data.");
+            default -> Optional.empty();
+        };
+    }
+
+    /** Returns the remedy for a reader who is not on the host that has the exact commands. */
+    public static String remedy(Code code, String host) {
+        return remedy(code) + " Details: holdfast status on " + host + ".";
+    }
+
+    /** Returns the one thing to do. */
+    public static String remedy(Code code) {
+        return switch (code) {
+            case TWO_MASTERS -> "Allow IP protocol 112 between the hosts, and give them the same VRRP settings.";
+            case ADDRESS_CONFLICT ->
+                "Take the address off that device. If it is one of your hosts, allow IP protocol 112 between them.";
+            case ADVERTS_REFUSED ->
+                "Give the sender the same settings and token, or another virtual router id if it is not your host.";
+            case ADVERTS_REWRITTEN -> "Exempt IP protocol 112 from NAT on each host.";
+            case ADVERTS_UNSIGNED -> "Once all hosts have joined, require signatures with sudo holdfast sign.";
+            case NO_MASTER -> "Repair the failing check or interface on at least one host.";
+            case NOBODY_TAKES_OVER -> "Bring a second host into service for this address.";
+            case INSTANCE_FAULT -> "Repair that check or interface. The host then takes part again by itself.";
+            case CLOCK_SKEW -> "Turn on time synchronisation on all hosts.";
+            case CONFIGURATION, CONFIGURATION_REFUSED -> "Correct the configuration file, and reload it.";
+            case HOOK_FAILED, SCRIPT_FORCES_SWARM, SCRIPT_ADDRESSES_KEEPALIVED -> "Correct or remove that script.";
+            case ALERTS_FAILING ->
+                "Check that the receiver runs and that its setting is right. Then try it: sudo holdfast alerts test";
+            case HTTP_CLOSED -> "Free that port, or choose another in http.listen.";
+            case SWARM_NO_LEADER -> "Start the managers that are down, or repair the network between them.";
+            case TWO_LEADERS ->
+                "Change nothing in the Swarm. If it stays split, make the smaller half leave and join the other.";
+            case NO_MANAGER_MAY_FAIL -> "Bring the missing managers back, or add one with docker node promote.";
+            case CHANGES_MAY_BE_DROPPED -> "Repair the network before you change anything in the Swarm.";
+            case CHANGES_DROPPED -> "Deploy those changes again, then dismiss this notice.";
+            case QUORUM_OVERRULED, FORCED_BY_OTHERS -> "Check that your latest changes to the Swarm are still there.";
+            case DOCKER_DOWN -> "Start Docker on that host.";
+            case SWARM_NODE_SICK -> "Repair that host's Swarm node, or make it join again.";
+            case NODE_DOWN -> "Start that host and its Docker, and check that it reaches the managers on port 2377.";
+            case NETWORK_BROKEN ->
+                "Allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
+            case SERVICES_NOT_WHOLE ->
+                "Remove what keeps its tasks from starting; docker service ps --no-trunc SERVICE names it.";
+            case SERVICE_UNREACHED, PORTS_SILENT ->
+                "Check that the service listens on its port, and that no firewall blocks it.";
+            case SERVICES_UNKNOWN, DATA_PINNED -> "Nothing: this ends by itself.";
+            case WAITS_FOR_HOST -> "Switch on the host that has the data.";
+            case DATA_NOT_PINNED, DATA_LEFT_BEHIND ->
+                "Tie the service to the host that has its data, with a placement constraint.";
+            case PORT_NOT_AT_VIP -> "Make the service global, or give it an address of its own.";
+            case ADDRESS_NOT_SERVED -> "Start a healthy container with that address in its holdfast.address label.";
+            case ADDRESS_NOT_ALLOWED -> "Allow the address, or correct the label.";
+            case ADDRESS_LABEL_MISPLACED, ADDRESS_CLAIMED_TWICE ->
+                "Correct the label holdfast.address, and deploy again.";
+            case ADDRESS_HIDES_CLIENT -> "Publish its ports with mode: host.";
+            case REPAIR_REFUSED, HEALING_BLOCKED -> "Remove that obstacle. Holdfast then goes on by itself.";
+            case CHECK_FAILED ->
+                "This is a bug in Holdfast. Please report it, with the output of journalctl -u holdfast.";
+            default -> "Correct this on the host that reports it.";
+        };
+    }
+}
