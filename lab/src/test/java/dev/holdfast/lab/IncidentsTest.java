@@ -54,7 +54,9 @@ class IncidentsTest {
                 .contains("Clients reach " + AgentCluster.VIP + " on m2", "Switch on m1")
                 .doesNotContain("quorum");
         assertThat(messages.getLast().text()).contains("m1 was cut off").containsPattern("Clients waited up to \\d s");
-        assertThat(history()).contains("m1 is cut off").doesNotContain("quorum-lost");
+        // The return of a manager may cause a real election, so only the time of the cut counts.
+        String duringTheCut = history().split("host-back", -1)[0];
+        assertThat(duringTheCut).contains("m1 is cut off").doesNotContain("quorum-lost");
     }
 
     @Test

@@ -33,8 +33,6 @@ class MonitoringTest {
     private static final Path DASHBOARD = Path.of("../deploy/grafana/holdfast.json");
     private static final Pattern ALERT = Pattern.compile("(?m)^      - alert: (\\w+)$");
     private static final Duration SOON = Duration.ofSeconds(30);
-    /** There is no engine in this lab, and the MASTER says so all the time. */
-    private static final String NO_ENGINE = "HoldfastHealRefused";
 
     @Test
     void theRulesAndTheirOwnTestsHold() throws IOException {
@@ -47,16 +45,19 @@ class MonitoringTest {
     }
 
     @Test
-    void everyErrorRaisesAnAlert(@TempDir Path folder) throws IOException {
+    void everyFindingRaisesAnAlertOfItsSeverity(@TempDir Path folder) throws IOException {
         String tests = Stream.of(Code.values())
-                .filter(code -> code.severity() == Code.Severity.ERROR && code.scope() != Code.Scope.DOCTOR)
+                .filter(code -> code.scope() != Code.Scope.DOCTOR)
                 .map(code -> """
                         - name: %1$s
                           interval: 1m
-                          input_series: [{series: 'holdfast_problem{job="holdfast", code="%1$s", severity="error"}', values: 1x5}]
+                          input_series: [{series: 'holdfast_problem{job="holdfast", code="%1$s", severity="%2$s"}', values: 1x5}]
                           promql_expr_test:
-                            - {expr: 'max(ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}
-                        """.formatted(code.label()))
+                            - {expr: 'count by (severity) (ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{severity="%3$s"}', value: 1}]}
+                        """.formatted(
+                                code.label(),
+                                code.severity().label(),
+                                code.severity() == Code.Severity.ERROR ? "critical" : "warning"))
                 .collect(Collectors.joining());
         Path file = Files.writeString(folder.resolve("errors.yml"), "rule_files: [" + RULES + "]\ntests:\n" + tests);
         assertThat(promtool("test", "rules", file.toString())).contains("SUCCESS");
@@ -108,7 +109,7 @@ class MonitoringTest {
         lab.awaitSoleHolder(a, Router.VIP, SOON);
         Prometheus prometheus = Prometheus.start(monitor, impatient(Files.readString(RULES)), List.of(a, b));
 
-        prometheus.awaitOnly(SOON, NO_ENGINE);
+        prometheus.awaitOnly(SOON);
         Await.until(
                 "queries over some seconds",
                 SOON,
@@ -123,7 +124,7 @@ class MonitoringTest {
                 () -> prometheus.query("holdfast_vrrp_state == 2").findValuesAsText("instance"),
                 List.of(b.address() + ":9651"));
         a.link().mend();
-        prometheus.awaitOnly(SOON, NO_ENGINE);
+        prometheus.awaitOnly(SOON);
 
         // They don't hear each other.
         Firewall.drop(b, Firewall.Way.INPUT);
@@ -135,11 +136,11 @@ class MonitoringTest {
         // What both depend on fails on both.
         Files.delete(healthyA);
         Files.delete(healthyB);
-        prometheus.awaitFiring(SOON, "HoldfastNoMaster", "HoldfastInstanceFault", "HoldfastTrackerDown");
+        prometheus.awaitFiring(SOON, "HoldfastNoMaster", "HoldfastWarning", "HoldfastTrackerDown");
         a.write("healthy", "");
         b.write("healthy", "");
         agentA.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
-        prometheus.awaitOnly(Duration.ofSeconds(60), NO_ENGINE);
+        prometheus.awaitOnly(Duration.ofSeconds(60));
     }
 
     private static Map<String, String> queriesWithoutData(Prometheus prometheus) {

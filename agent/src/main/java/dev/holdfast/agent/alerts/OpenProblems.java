@@ -89,13 +89,12 @@ final class OpenProblems {
         if (id(found) == id(cause)) {
             return !isError(found) && !lost.isEmpty();
         }
-        return !isError(found)
+        boolean subjectIsCovered = found.subject().equals(cause.subject())
                 || lost.contains(found.subject())
-                || cause.withItsEffects()
-                        .takeWhile(other -> id(other) != id(found))
-                        .anyMatch(other -> isError(other)
-                                && other.subject().equals(found.subject())
-                                && !found.code().isOutage());
+                || cause.effects().stream()
+                        .anyMatch(other ->
+                                other.code().isOutage() && other.subject().equals(found.subject()));
+        return !isError(found) || (subjectIsCovered && !found.code().isOutage());
     }
 
     private static Duration hold(Finding found, ClusterState cluster, AlertHistory history) {

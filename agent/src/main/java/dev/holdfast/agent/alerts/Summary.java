@@ -2,6 +2,7 @@ package dev.holdfast.agent.alerts;
 
 import dev.holdfast.agent.history.AlertHistory;
 import dev.holdfast.agent.history.Event;
+import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.SwarmReport;
 import dev.holdfast.agent.text.Layout;
 import dev.holdfast.agent.text.Printable;
@@ -118,19 +119,31 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
         if (cluster.healer().isEmpty() && !cluster.lacksQuorum()) {
             return Optional.empty();
         }
-        String effect = "The Swarm has lost its quorum, so it can't replace services that have stopped. ";
+        String effect = (cluster.lostHosts().isEmpty()
+                        ? "The Swarm has no quorum"
+                        : "Without " + Layout.and(cluster.lostHosts()) + ", the Swarm has no quorum")
+                + ", so it can't replace services that have stopped. ";
         if (cluster.swarms().noneMatch(swarm -> swarm.policy().acts())) {
             return Optional.of(effect + "Holdfast will not repair it, because the policy is observe.");
         }
         if (cluster.isHealWithheld()) {
             return cluster.healer()
-                    .map(swarm -> effect + sentence("Holdfast does not repair it for now: " + swarm.explanation()));
+                    .map(swarm -> effect
+                            + sentence("Holdfast does not repair it "
+                                    + delay(swarm)
+                                            .map(time -> "for the next " + time)
+                                            .orElse("for now") + ": " + swarm.explanation()));
         }
         String when = cluster.healer()
-                .map(SwarmReport::waitingUntil)
-                .map(until -> "in " + Layout.span(now.until(until).toSeconds() + 1))
+                .flatMap(this::delay)
+                .map(time -> "in " + time)
                 .orElse("as soon as Docker confirms that, usually within a minute");
         return Optional.of(effect + "If that is safe and needed, Holdfast will repair it " + when + ".");
+    }
+
+    private Optional<String> delay(SwarmReport swarm) {
+        return Optional.ofNullable(swarm.waitingUntil())
+                .map(until -> Layout.span(now.until(until).toSeconds() + 1));
     }
 
     /** A remedy of several steps does not belong in a message: it may be wrong by the time that somebody reads it. */
@@ -159,6 +172,9 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
         }
         if (main.code() != Code.HOST_SILENT) {
             return firstClause(main.text());
+        }
+        if (cluster.report().agents().stream().anyMatch(agent -> agent.silence() == ClusterReport.Silence.ONE_WAY)) {
+            return cluster.self() + " can't reach " + Layout.and(cluster.lostHosts());
         }
         int lost = cluster.lostHosts().size();
         return lost == 1

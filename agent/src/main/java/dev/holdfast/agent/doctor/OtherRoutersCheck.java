@@ -1,5 +1,6 @@
 package dev.holdfast.agent.doctor;
 
+import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
@@ -59,7 +60,7 @@ final class OtherRoutersCheck {
                     spec.name() + ": " + joined(masters)
                             + " both advertise virtual router id " + id + " on " + spec.interfaceName()
                             + "; they don't hear each other",
-                    "holdfast doctor   # on each of them: look for a firewall, different passwords or a cut network"));
+                    Advice.remedy(Code.TWO_MASTERS)));
         }
         return findings;
     }

@@ -32,15 +32,12 @@ import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the history. Each host notes what it does ({@link Move}) and sees ({@link Observer}). The hosts trade their notes ({@link EventLog}),
  * and each makes the same {@link Timeline} of them. Without news, nothing is written or sent.
  */
 public final class Recorder implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Recorder.class);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 

@@ -110,10 +110,14 @@ class AlertsTest {
 
     @Test
     void backToBackMessagesNeverUseAClosedConnection() throws InterruptedException {
-for (int i = 0; i < 300; i++) { assertThat(Delivery.attempt(webhook(Format.NTFY), message("x"), LONG)).isEmpty(); }
-}
+        for (int i = 0; i < 300; i++) {
+            assertThat(Delivery.attempt(webhook(Format.NTFY), message("x"), LONG))
+                    .isEmpty();
+        }
+    }
 
-@Test void aProbeSendsNothing() throws InterruptedException {
+    @Test
+    void aProbeSendsNothing() throws InterruptedException {
         assertThat(Delivery.probe(webhook(Format.JSON), LONG)).isEmpty();
         assertThat(Delivery.probe(at(1, Format.JSON), LONG)).isPresent();
         assertThat(requests).isEmpty();

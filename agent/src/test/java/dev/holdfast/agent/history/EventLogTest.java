@@ -60,7 +60,9 @@ class EventLogTest {
                     Deque<Runnable> steps = new ArrayDeque<>();
                     steps.add(() -> written.addAll(own.write(host, fact(step, "x"))));
                     hosts.values().forEach(other -> steps.add(() -> exchange(own, other)));
-                    steps.add(() -> own.timeline().entriesAfter(-1).stream().filter(entry -> written.contains(entry.note())).forEach(entry -> announced.add(entry.event())));
+                    steps.add(() -> own.timeline().entriesAfter(-1).stream()
+                            .filter(entry -> written.contains(entry.note()))
+                            .forEach(entry -> announced.add(entry.event())));
                     work.add(steps);
                 });
                 while (!work.isEmpty()) {

@@ -13,9 +13,11 @@ class CausesTest {
     @CsvSource({
         "NODE_DOWN, m2, WAITS_FOR_HOST, 1",
         "TWO_LEADERS, swarm, WAITS_FOR_HOST, 0",
-        "PORTS_SILENT, m1, SERVICE_UNREACHED, 1"
+        "SERVICE_UNREACHED, web, PORTS_SILENT, 1",
+        "HOST_SILENT, m1, DATA_PINNED, 0"
     })
-    void effectsKeepTheirRemedyUnlessTheSwarmIsSplit(Code cause, String subject, Code effect, int remedies) {
+    void effectsKeepTheirRemedyUnlessTheSwarmIsSplitOrHostsAreLost(
+            Code cause, String subject, Code effect, int remedies) {
         List<Finding> folded = Causes.fold(List.of(
                 new Finding(effect, "db", "", "do this"),
                 new Finding(effect, "web", "", "do this"),

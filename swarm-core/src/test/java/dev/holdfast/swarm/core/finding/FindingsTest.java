@@ -37,8 +37,8 @@ class FindingsTest {
             one host is cut off | node-down/c/a swarm-no-leader/c/c no-manager-may-fail/swarm/a | swarm-no-leader/c+2
             three tell the same | services-not-whole/web/a services-not-whole/web/b services-not-whole/web/c | services-not-whole/web+0
             each has that hook | hook-failed/VI/a hook-failed/VI/b | hook-failed/VI@a+1
-            two faults         | host-silent/b/ docker-down/c/c node-down/c/a | docker-down/c+1 host-silent/b+0
-            only an agent is off | host-silent/b/ services-not-whole/web/a | services-not-whole/web+0 host-silent/b+0
+            two faults         | host-silent/b/ docker-down/c/c node-down/c/a | host-silent/b+0 docker-down/c+1
+            only an agent is off | host-silent/b/ services-not-whole/web/a | host-silent/b+0 services-not-whole/web+0
             data is never an effect | node-down/b/a data-left-behind/db/a | node-down/b+0 data-left-behind/db+0
             """)
     void oneFaultIsOneEntry(String name, String found, String entries) {
