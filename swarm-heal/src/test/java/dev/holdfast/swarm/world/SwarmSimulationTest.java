@@ -341,8 +341,12 @@ class SwarmSimulationTest {
     @ParameterizedTest
     @EnumSource
     void aGateWithoutOneCheckIsFound(Unchecked check) {
-        Scenario shown = firstWith(
-                check.harm, Scenario.parse(check.world)::withSeed, GUARDED.without(Gate.Check.valueOf(check.name())));
+        Setup spoilt = GUARDED.without(Gate.Check.valueOf(check.name()));
+        if (check == Unchecked.SWITCH) {
+            // The gate never asks for consent to an action that is switched off, so that check would stop it too.
+            spoilt = spoilt.without(Gate.Check.CONSENT);
+        }
+        Scenario shown = firstWith(check.harm, Scenario.parse(check.world)::withSeed, spoilt);
         assertThat(Worlds.harm(shown, GUARDED))
                 .as(() -> Worlds.story(shown, GUARDED))
                 .isNull();
