@@ -8,6 +8,7 @@ services:
     # The agent manages the host's addresses and packets.
     network_mode: host
     # Process trackers and scripts such as "pgrep haproxy" look for the host's processes. The host also reaps what a script leaves behind.
+    # Healing finds shared storage in the mount table of the host's first process.
     pid: host
     cap_drop: [ALL]
     # SETUID, SETGID and KILL are only for scripts with "user = NAME".

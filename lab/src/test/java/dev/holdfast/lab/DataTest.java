@@ -89,12 +89,12 @@ class DataTest {
                             .toList();
                     create(trial, survivor, names);
                     Swarm.createWebService(
-                            survivor, "unnamed", List.of("--mount", "dst=/data", "--constraint", "node.hostname==m2"));
-                    awaitStatus(agent, "unnamed");
+                            survivor, "replicas", List.of("--mount", "src=own,dst=/data", "--replicas", "3"));
+                    awaitStatus(agent, "make replicas global");
 
                     loseLeader(trial);
                     agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
-                    assertThat(agent.tryCommand("status").out()).contains("VOLUME of unnamed", "holdfast heal now");
+                    assertThat(agent.tryCommand("status").out()).contains("make replicas global", "holdfast heal now");
                     Await.holdsFor("no force", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
 
                     List<String> stopped = tasks(survivor);
@@ -109,7 +109,7 @@ class DataTest {
                                     .toList(),
                             names);
                     assertThat(tasks(worker)).isEmpty();
-                    assertThat(agent.status().toString()).doesNotContain("data-left-behind");
+                    assertThat(agent.status().toString()).doesNotContainPattern("db\\d+ was moved");
                 });
     }
 

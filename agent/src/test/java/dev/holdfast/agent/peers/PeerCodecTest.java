@@ -9,6 +9,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.holdfast.agent.peers.PeerCodec.UnreadableException;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Secret;
@@ -310,7 +311,7 @@ class PeerCodecTest {
                 ids,
                 Action.FORCE,
                 serving,
-                ids,
+                ids.stream().collect(Collectors.toMap(id -> id, _ -> DataLocation.SHARED)),
                 Reason.AUTOLOCK,
                 new ForeignForce(name, 1),
                 new ForceNews(1, new ForceNews.Overruled(name, true, 1000, dropped)),

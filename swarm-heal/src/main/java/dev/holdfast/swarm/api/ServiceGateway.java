@@ -18,6 +18,9 @@ import java.util.Set;
  */
 public interface ServiceGateway {
 
+    /** The label of the containers that {@link #keepVolumes} creates. */
+    String KEPT_LABEL = "holdfast.kept";
+
     /** Every service; only a manager with a leader answers. */
     ApiReply<List<SwarmService>> services();
 
@@ -29,6 +32,12 @@ public interface ServiceGateway {
     /** Keeps a service on one host, by a constraint and the label {@value SwarmService#PIN}. A task that runs there goes on. */
     @Changes
     ApiReply<String> pin(String serviceId, String host);
+
+    /** Creates a stopped container that refers to a task's volumes, so that Docker does not delete them. {@return its name} Needs no leader. */
+    @Changes
+    default ApiReply<String> keepVolumes(TaskContainer task) {
+        return new ApiReply.NotAsked<>();
+    }
 
     /** Undoes {@link #pin}. */
     @Changes

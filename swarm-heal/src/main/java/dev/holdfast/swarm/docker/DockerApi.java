@@ -147,6 +147,7 @@ record DockerApi(EngineClient client, Duration timeout) {
 
     /** The running containers of services. */
     ApiReply<List<TaskContainer>> containers() {
+        Mounts mounts = Mounts.ofThisHost(this);
         return list("/containers/json" + filter("label", "com.docker.swarm.service.id"), Container.class, container -> {
             Map<String, String> labels = orEmpty(container.getLabels());
             return new TaskContainer(
@@ -156,7 +157,8 @@ record DockerApi(EngineClient client, Duration timeout) {
                     text(labels.get("com.docker.swarm.service.name")),
                     text(labels.get("com.docker.swarm.node.id")),
                     "paused".equals(container.getState()),
-                    Mounts.hasUnnamedVolume(container));
+                    mounts.of(container),
+                    orEmpty(container.getMounts()).stream().anyMatch(Mounts::isUnnamed));
         });
     }
 

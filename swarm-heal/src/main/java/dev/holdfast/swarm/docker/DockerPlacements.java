@@ -4,6 +4,7 @@ import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
 import static dev.holdfast.swarm.docker.EngineJson.orZero;
 import static dev.holdfast.swarm.docker.EngineJson.text;
 
+import com.github.dockerjava.api.model.PortConfig;
 import com.github.dockerjava.api.model.ResourceRequirements;
 import com.github.dockerjava.api.model.ResourceSpecs;
 import com.github.dockerjava.api.model.SwarmNode;
@@ -12,6 +13,7 @@ import com.github.dockerjava.api.model.SwarmNodeEngineDescription;
 import com.github.dockerjava.api.model.SwarmNodePlatform;
 import com.github.dockerjava.api.model.SwarmNodeResources;
 import com.github.dockerjava.api.model.SwarmNodeSpec;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode.Traits;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -20,14 +22,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /** Reads what {@link Placements} needs from the engine's services and nodes. */
 final class DockerPlacements {
 
     private DockerPlacements() {}
 
-    static SwarmService.Template template(EngineService service) {
+    static SwarmService.Template template(EngineService service, DataLocation data) {
         List<String> architectures = orEmpty(service.placement().getPlatforms()).stream()
                 .map(platform -> text(platform.getArchitecture()))
                 .toList();
@@ -38,12 +39,16 @@ final class DockerPlacements {
                 orEmpty(service.placement().getConstraints()),
                 architectures.contains("") ? List.of() : architectures,
                 new Placements.Resources(orZero(reserved.getNanoCPUs()), orZero(reserved.getMemoryBytes())),
-                service.startsFirst()
-                        ? 0
-                        : Optional.ofNullable(service.restart().getDelay())
-                                .map(TimeUnit.NANOSECONDS::toMillis)
-                                .orElse(SwarmService.Template.RESTART_DELAY_MILLIS),
-                Mounts.hasUnnamedVolume(service));
+                isOnePerNode(service),
+                data == DataLocation.SHARED);
+    }
+
+    private static boolean isOnePerNode(EngineService service) {
+        boolean hasHostPort = orEmpty(service.endpoint().getPorts()).stream()
+                .anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.host && port.getPublishedPort() > 0);
+        return (hasHostPort || orZero(service.placement().getMaxReplicas()) == 1)
+                && orEmpty(service.container().getMounts()).stream()
+                        .noneMatch(mount -> text(mount.getSource()).contains(".Task.Slot"));
     }
 
     static Traits traits(SwarmNode listed) {

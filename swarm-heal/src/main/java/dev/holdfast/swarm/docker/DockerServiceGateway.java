@@ -22,6 +22,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
@@ -30,7 +31,9 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import dev.holdfast.swarm.docker.EngineJson.EngineTask;
+import java.net.HttpURLConnection;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -49,6 +52,24 @@ public final class DockerServiceGateway implements ServiceGateway {
     /** Leaves out ended tasks. The engine keeps five of them for each running task. */
     private static final String ONLY_WANTED_TASKS = filter(Map.of("desired-state", List.of("ready", "running")));
 
+    /** A force waits for the calls that keep unnamed volumes, so they get little time. */
+    private static final Duration KEEP_TIMEOUT = Duration.ofSeconds(5);
+
+    /** An update setting that is replaced while a service is pinned. A label remembers that. */
+    private record UpdateOverride(String field, String unsafe, String safe) {
+        String label() {
+            return SwarmService.PIN + "." + unsafe;
+        }
+    }
+
+    /**
+     * To Swarm, a pin is an update. With start-first, a waiting task from before the pin stays until a pinned one runs, and may start on
+     * any host meanwhile. A rollback would remove the pin as soon as a task fails.
+     */
+    private static final List<UpdateOverride> WHILE_PINNED = List.of(
+            new UpdateOverride("Order", "start-first", "stop-first"),
+            new UpdateOverride("FailureAction", "rollback", "pause"));
+
     private final DockerApi api;
     /** Set when the task history is too large to read. Then only wanted tasks are read. */
     private volatile boolean historyIsLong;
@@ -66,7 +87,8 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<List<SwarmService>> services() {
-        return api.list("/services", EngineService.class, DockerServiceGateway::service);
+        Mounts mounts = Mounts.ofThisHost(api);
+        return api.list("/services", EngineService.class, service -> service(service, mounts.of(service)));
     }
 
     @Override
@@ -87,6 +109,12 @@ public final class DockerServiceGateway implements ServiceGateway {
         removePin(spec);
         spec.withObject("/Labels").put(SwarmService.PIN, host);
         spec.withArray("/TaskTemplate/Placement/Constraints").add(SwarmService.constraintFor(host));
+        for (UpdateOverride setting : WHILE_PINNED) {
+            if (text(spec.path("UpdateConfig"), setting.field()).equals(setting.unsafe())) {
+                spec.withObject("/UpdateConfig").put(setting.field(), setting.safe());
+                spec.withObject("/Labels").put(setting.label(), "suspended");
+            }
+        }
     }
 
     @Override
@@ -94,8 +122,13 @@ public final class DockerServiceGateway implements ServiceGateway {
         return api.update("/services/" + serviceId, "&registryAuthFrom=spec", DockerServiceGateway::removePin);
     }
 
-    /** Removes the label and one constraint from a service's spec. A second one of the same text is the user's. */
+    /** Undoes {@link #addPin}. A second constraint of the same text is the user's. */
     static void removePin(ObjectNode spec) {
+        for (UpdateOverride setting : WHILE_PINNED) {
+            if (spec.path("Labels") instanceof ObjectNode labels && labels.remove(setting.label()) != null) {
+                spec.withObject("/UpdateConfig").put(setting.field(), setting.unsafe());
+            }
+        }
         JsonNode host = spec.path("Labels") instanceof ObjectNode labels ? labels.remove(SwarmService.PIN) : null;
         if (host != null && spec.at("/TaskTemplate/Placement/Constraints") instanceof ArrayNode all) {
             all.remove(all.valueStream()
@@ -236,7 +269,28 @@ public final class DockerServiceGateway implements ServiceGateway {
         return api.containers();
     }
 
-    static SwarmService service(EngineService service) {
+    @Override
+    public ApiReply<String> keepVolumes(TaskContainer task) {
+        DockerApi quick = new DockerApi(api.client(), KEEP_TIMEOUT);
+        String name = "holdfast-kept-%s-%.12s".formatted(task.service(), task.container());
+        ApiReply<String> reply = quick.get("/containers/" + task.container() + "/json", JsonNode.class)
+                .then(original -> {
+                    ObjectNode body = EngineJson.JSON.createObjectNode().put("Image", text(original, "Image"));
+                    // If somebody starts this container, it must not write beside the service's new task.
+                    body.putArray("Entrypoint").add("/holdfast-only-keeps-volumes");
+                    body.putObject("Labels").put(KEPT_LABEL, task.service());
+                    body.putObject("HostConfig")
+                            .put("NetworkMode", "none")
+                            .putArray("VolumesFrom")
+                            .add(task.container());
+                    return quick.command("POST", "/containers/create?name=" + name, body);
+                });
+        boolean keptBefore = reply instanceof ApiReply.Refused<String>(int status, String _)
+                && status == HttpURLConnection.HTTP_CONFLICT;
+        return keptBefore ? new ApiReply.Ok<>(name) : reply.map(_ -> name);
+    }
+
+    static SwarmService service(EngineService service, DataLocation data) {
         Map<String, String> labels = new HashMap<>(orEmpty(service.spec().getLabels()));
         labels.keySet().removeIf(name -> !name.startsWith("holdfast."));
         labels.compute(
@@ -262,9 +316,9 @@ public final class DockerServiceGateway implements ServiceGateway {
                 ports,
                 service.getVersion() == null ? 0 : orZero(service.getVersion().getIndex()),
                 update.isPresent() && !name(update).endsWith("completed") && !service.lastUpdateWasPin(),
-                Mounts.hasLocalData(service),
+                data == DataLocation.LOCAL,
                 service.restart().getCondition() == ServiceRestartCondition.NONE,
-                DockerPlacements.template(service));
+                DockerPlacements.template(service, data));
     }
 
     /** The model knows no jobs. A mode of a newer engine counts as one too, so its tasks are left alone. */

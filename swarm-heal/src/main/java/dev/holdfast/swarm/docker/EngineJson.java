@@ -35,8 +35,6 @@ import com.github.dockerjava.api.model.Task;
 import com.github.dockerjava.api.model.TaskSpec;
 import com.github.dockerjava.api.model.TaskState;
 import com.github.dockerjava.api.model.TaskStatus;
-import com.github.dockerjava.api.model.UpdateConfig;
-import com.github.dockerjava.api.model.UpdateOrder;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import java.time.Duration;
 import java.time.Instant;
@@ -71,15 +69,14 @@ final class EngineJson {
                             "Spec",
                             "NetworksAttachments")),
             entry(TaskStatus.class, Set.of("State", "Timestamp", "Err")),
-            entry(ServiceSpec.class, Set.of("Name", "Labels", "Mode", "TaskTemplate", "UpdateConfig")),
-            entry(UpdateConfig.class, Set.of("Order")),
+            entry(ServiceSpec.class, Set.of("Name", "Labels", "Mode", "TaskTemplate")),
             entry(TaskSpec.class, Set.of("ContainerSpec", "Resources", "RestartPolicy", "Placement", "ForceUpdate")),
             entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts", "StopGracePeriod")),
             entry(LabelledContainer.class, Set.of("Id", "State", "Status", "Labels", "Image", "Created", "Ports")),
-            entry(SwarmSpec.class, Set.of("Dispatcher")),
+            entry(SwarmSpec.class, Set.of()),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
             entry(Container.class, Set.of("Id", "State", "Labels", "NetworkSettings", "Mounts")),
-            entry(ContainerMount.class, Set.of("Name")),
+            entry(ContainerMount.class, Set.of("Name", "Source", "Driver", "RW")),
             entry(
                     InspectContainerResponse.class,
                     Set.of("Id", "Name", "State", "RestartCount", "HostConfig", "NetworkSettings")),
@@ -167,11 +164,6 @@ final class EngineJson {
             return previous != null
                     && !orEmpty(previous.labels()).containsKey(SwarmService.PIN)
                     && orEmpty(spec().getLabels()).containsKey(SwarmService.PIN);
-        }
-
-        boolean startsFirst() {
-            UpdateConfig update = spec().getUpdateConfig();
-            return update != null && update.getOrder() == UpdateOrder.START_FIRST;
         }
 
         ServiceSpec spec() {

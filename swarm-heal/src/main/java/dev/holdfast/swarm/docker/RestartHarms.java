@@ -13,6 +13,7 @@ import com.github.dockerjava.api.model.RestartPolicy;
 import com.github.dockerjava.api.model.ServiceRestartCondition;
 import com.github.dockerjava.api.model.ServiceRestartPolicy;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.RestartHarm.Kind;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -132,7 +133,7 @@ final class RestartHarms {
     }
 
     static List<RestartHarm> ofService(EngineService spec) {
-        SwarmService service = DockerServiceGateway.service(spec);
+        SwarmService service = DockerServiceGateway.service(spec, DataLocation.NONE);
         ServiceRestartPolicy restart = spec.restart();
         Kind kind;
         if (orZero(spec.container().getStopGracePeriod()) > ENGINE_STOP_GRACE.toNanos()) {

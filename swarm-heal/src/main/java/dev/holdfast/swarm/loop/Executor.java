@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -107,7 +108,11 @@ final class Executor {
 
     private Plan prepare(Rule rule, long id, Plan.Act admitted, HostGateway.Watchdog watchdog) {
         try {
-            Plan plan = lastLook(rule, journal.begin(id, admitted));
+            History.Entry begun = journal.begin(id, admitted);
+            if (admitted.call() instanceof Call.Force) {
+                keepUnnamedVolumes();
+            }
+            Plan plan = lastLook(rule, begun);
             if (pins(plan).isEmpty() || Thread.currentThread().isInterrupted()) {
                 return plan;
             }
@@ -121,6 +126,22 @@ final class Executor {
         } catch (RuntimeException e) {
             return new Plan.Refuse(Reason.CALL_FAILED, e.toString());
         }
+    }
+
+    /** A force deletes the unnamed volumes of this host's tasks. Keeping them takes time, so it comes before the last look. */
+    private void keepUnnamedVolumes() {
+        List<TaskContainer> tasks = world.get().containers().stream()
+                .filter(TaskContainer::unnamedVolume)
+                .toList();
+        ports.threads().map(tasks, this::keepVolumes).forEach(text -> journal.note("unnamed-volumes", text));
+    }
+
+    private String keepVolumes(TaskContainer task) {
+        ApiReply<String> reply = ports.services().keepVolumes(task);
+        return reply instanceof ApiReply.Ok<String>(String name)
+                ? "the unnamed volumes of %s are kept in the stopped container %s. To delete them: docker rm -v %s"
+                        .formatted(task.service(), name, name)
+                : "the unnamed volumes of " + task.service() + " could not be kept: " + reply.text();
     }
 
     /** {@return the act that is in the journal, if it may be done this instant; otherwise why not} */

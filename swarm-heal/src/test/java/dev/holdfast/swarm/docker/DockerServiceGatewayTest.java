@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.Container;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.RestartHarm;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import dev.holdfast.swarm.docker.EngineJson.EngineTask;
@@ -164,68 +163,42 @@ class DockerServiceGatewayTest {
                 .allMatch(check -> !check.good() && check.text().contains("docker restart proxy"));
     }
 
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            true  | ''      | "Type":"volume","Source":"db"
-            true  | ''      | "Type":"volume","Source":"db","ReadOnly":true
-            true  | ''      | "Type":"volume"
-            true  | ''      | "Type":"volume","VolumeOptions":{"DriverConfig":{"Options":{"type":"none","o":"bind"}}}
-            true  | ''      | "Type":"volume","VolumeOptions":{"DriverConfig":{"Name":"local-persist"}}
-            false | ''      | "Type":"volume","VolumeOptions":{"DriverConfig":{"Options":{"type":"nfs"}}}
-            true  | ''      | "Type":"bind","Source":"/srv/db"
-            true  | ''      | "Type":"bind","Source":"/development"
-            true  | ''      | "Type":"bind","Source":"/run/media/disk"
-            false | movable | "Type":"bind","Source":"/mnt/gluster/db"
-            false | ''      | "Type":"bind","Source":"/srv/conf","ReadOnly":true
-            false | ''      | "Type":"bind","Source":"/var/run/docker.sock"
-            false | ''      | "Type":"bind","Source":"/tmp/app.sock"
-            false | ''      | "Type":"bind","Source":"/dev/dri"
-            false | ''      | "Type":"bind","Source":"/etc/localtime"
-            false | ''      | "Type":"tmpfs"
-            true  | ''      | "Type":"future","Source":"db"
-            false | ''      | "Type":"cluster","Source":"db"
-            """)
-    void whichMountsHoldDataOfOneHost(boolean local, String label, String mount) throws Exception {
-        String service = """
-                {"Spec":{"Labels":{"holdfast.data":"%s"},"TaskTemplate":{"ContainerSpec":{"Mounts":[{%s}]}}}}
-                """.formatted(label, mount);
-        assertThat(DockerServiceGateway.service(EngineJson.JSON.readValue(service, EngineService.class))
-                        .localData())
-                .isEqualTo(local);
-    }
-
     private static EngineService withSpec(String spec) throws IOException {
         return EngineJson.JSON.readValue("{\"Spec\":" + spec + "}", EngineService.class);
     }
 
     @ParameterizedTest
-    @CsvSource({"true, '', HEX", "false, movable, HEX", "true, '', db.1.task7", "false, '', db", "false, '', ''"})
-    void whichVolumesBelongToOneTask(boolean unnamed, String label, String name) throws Exception {
-        String container = """
-        {"Labels":{"holdfast.data":"%s","com.docker.swarm.task.id":"task7"},"Mounts":[{"Name":"%s"}]}
-        """.formatted(label, name.replace("HEX", "0f".repeat(32)));
-        assertThat(Mounts.hasUnnamedVolume(EngineJson.JSON.readValue(container, Container.class)))
-                .isEqualTo(unnamed);
+    @CsvSource({"other, false", "holdfast.pin, true"})
+    void anUpdateCountsUnlessItIsThePin(String labelBefore, boolean changing) throws Exception {
+        EngineService service = EngineJson.JSON.readValue("""
+                {"Spec":{"Labels":{"holdfast.pin":"a"}},
+                 "PreviousSpec":{"Labels":{"%s":"a"}},"UpdateStatus":{"State":"paused"}}""".formatted(labelBefore), EngineService.class);
+        assertThat(DockerServiceGateway.service(service, DataLocation.NONE).changing())
+                .isEqualTo(changing);
     }
 
     @ParameterizedTest
-    @CsvSource({"'', true", "{{.Task.ID}}, true", "{{.Task.Slot}}, false", "d, false"})
-    void aVolumeMayBelongToOneTask(String source, boolean unnamed) throws Exception {
-        assertThat(Mounts.hasUnnamedVolume(withSpec(
-                        "{\"TaskTemplate\":{\"ContainerSpec\":{\"Mounts\":[{\"Source\":\"" + source + "\"}]}}}")))
-                .isEqualTo(unnamed);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"stop-first, 5000, other, false", "start-first, 0, holdfast.pin, true"})
-    void anUpdateCountsUnlessItIsThePin(String order, long delay, String labelBefore, boolean changing)
+    @CsvSource({"start-first, rollback, pause", "stop-first, continue, continue"})
+    void aPinSuspendsTheUpdateSettingsThatWouldUndoIt(String order, String onFailure, String whilePinned)
             throws Exception {
-        SwarmService service = DockerServiceGateway.service(
-                EngineJson.JSON.readValue("""
-        {"Spec":{"Labels":{"holdfast.pin":"a"},"UpdateConfig":{"Order":"%s"}},
-         "PreviousSpec":{"Labels":{"%s":"a"}},"UpdateStatus":{"State":"paused"}}""".formatted(order, labelBefore), EngineJson.EngineService.class));
-        assertThat(service.changing()).isEqualTo(changing);
-        assertThat(service.template().restartDelayMillis()).isEqualTo(delay);
+        ObjectNode original = EngineJson.JSON.readValue("""
+                {"Labels":{},"TaskTemplate":{"Placement":{}},"UpdateConfig":{"Order":"%s","FailureAction":"%s"}}""".formatted(order, onFailure), ObjectNode.class);
+        ObjectNode spec = original.deepCopy();
+        DockerServiceGateway.addPin(spec, "a");
+        DockerServiceGateway.addPin(spec, "b");
+        assertThat(spec.path("UpdateConfig").toString()).contains("stop-first", whilePinned);
+        DockerServiceGateway.removePin(spec);
+        assertThat(spec).isEqualTo(original);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, ingress, v, false", "1, ingress, v, true", "0, host, v, true", "1, host, v{{.Task.Slot}}, false"})
+    void aLimitOrAHostPortKeepsReplicasApart(int limit, String mode, String volume, boolean apart) throws Exception {
+        EngineService service = EngineJson.JSON.readValue("""
+                {"Spec":{"TaskTemplate":{"Placement":{"MaxReplicas":%d},"ContainerSpec":{"Mounts":[{"Source":"%s"}]}}},
+                 "Endpoint":{"Ports":[{"PublishedPort":80,"PublishMode":"%s"}]}}""".formatted(limit, volume, mode), EngineService.class);
+        assertThat(DockerPlacements.template(service, DataLocation.LOCAL).onePerNode())
+                .isEqualTo(apart);
     }
 
     @ParameterizedTest

@@ -151,7 +151,9 @@ class RealEngineTest {
                     .contains("node.platform.os=linux", "memoryBytes=8388608", "nodeIds=[" + node);
 
             await().untilAsserted(() -> assertThat(services.containers()
-                            .map(TaskContainer::withUnnamedVolume)
+                            .map(all -> all.stream()
+                                    .filter(TaskContainer::unnamedVolume)
+                                    .toList())
                             .text())
                     .contains(db));
             assertThat(services.restartHarms().text()).contains("lone");

@@ -54,25 +54,22 @@ public record SwarmService(
     }
 
     /**
-     * Where and when Swarm starts a new task.
+     * Where Swarm starts a new task.
      *
      * @param architectures for which its image exists; empty means all
-     * @param restartDelayMillis for how long an update can still stop a replacement. That is 0 with the order {@code start-first}
-     * @param unnamedVolume whether it mounts a volume that no other task gets. Only containers show those of the image
+     * @param onePerNode whether a node runs at most one replica, and any replica would mount the same data there
+     * @param sharedData whether it has data, and this host sees all of it on shared storage
      */
     public record Template(
             List<String> constraints,
             List<String> architectures,
             Placements.Resources reserved,
-            long restartDelayMillis,
-            boolean unnamedVolume) {
-
-        /** Docker's default. */
-        public static final long RESTART_DELAY_MILLIS = 5000;
+            boolean onePerNode,
+            boolean sharedData) {
 
         /** {@return Docker's defaults, with these constraints} */
         public static Template of(List<String> constraints) {
-            return new Template(constraints, List.of(), Placements.Resources.NONE, RESTART_DELAY_MILLIS, false);
+            return new Template(constraints, List.of(), Placements.Resources.NONE, false, false);
         }
     }
 
@@ -133,10 +130,11 @@ public record SwarmService(
                 && List.of(labels.getOrDefault(ABANDON, "").split(",", -1)).contains(host);
     }
 
-    /** {@return a copy with only what is worth remembering for a time without a leader} */
-    public SwarmService brief() {
+    /** {@return a copy with only what is worth remembering for a time without a leader, and with what its tasks have shown} */
+    public SwarmService brief(boolean hasLocalData, boolean finished) {
         Map<String, String> kept = new HashMap<>(labels);
         kept.keySet().retainAll(Set.of(PIN, ABANDON, DATA, ESSENTIAL));
-        return new SwarmService(id, name, replicas, kept, List.of(), 0, changing, localData, oneShot, template);
+        return new SwarmService(
+                id, name, replicas, kept, List.of(), 0, changing, hasLocalData, oneShot || finished, template);
     }
 }

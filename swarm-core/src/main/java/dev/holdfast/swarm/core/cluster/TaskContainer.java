@@ -1,9 +1,10 @@
 package dev.holdfast.swarm.core.cluster;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A running container of a service on this engine, which lists it even without a leader.
@@ -12,7 +13,8 @@ import java.util.stream.Stream;
  * @param taskId the Swarm's task id
  * @param nodeId this node's id when the task was started
  * @param paused whether somebody paused it with {@code docker pause}
- * @param unnamedVolume whether it has a volume that its successor will not get
+ * @param data where its mounts keep their data
+ * @param unnamedVolume whether it has a volume that Docker deletes with the container
  */
 public record TaskContainer(
         String container,
@@ -22,27 +24,26 @@ public record TaskContainer(
         String nodeId,
 
         boolean paused,
+        DataLocation data,
         boolean unnamedVolume) {
 
-    /** A container without an unnamed volume. */
+    /** A container without mounts. */
     public TaskContainer(
             String container, String taskId, String serviceId, String service, String nodeId, boolean paused) {
 
-        this(container, taskId, serviceId, service, nodeId, paused, false);
+        this(container, taskId, serviceId, service, nodeId, paused, DataLocation.NONE, false);
     }
 
-    /** {@return the ids of the services of those that have an unnamed volume} */
-    public static Set<String> withUnnamedVolume(List<TaskContainer> all) {
-        return services(all.stream().filter(TaskContainer::unnamedVolume));
+    /** {@return by service id, where those that have data keep it} */
+    public static Map<String, DataLocation> dataByService(List<TaskContainer> all) {
+        return all.stream()
+                .filter(task -> task.data() != DataLocation.NONE)
+                .collect(Collectors.toMap(
+                        TaskContainer::serviceId, TaskContainer::data, BinaryOperator.maxBy(DataLocation::compareTo)));
     }
 
     /** {@return the ids of their services} */
     public static Set<String> runningServices(List<TaskContainer> all) {
-        return services(all.stream());
-    }
-
-    /** {@return the ids of their services} */
-    public static Set<String> services(Stream<TaskContainer> tasks) {
-        return tasks.map(TaskContainer::serviceId).collect(Collectors.toSet());
+        return all.stream().map(TaskContainer::serviceId).collect(Collectors.toSet());
     }
 }

@@ -61,12 +61,12 @@ public final class DataCheck {
             return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
         }
         TaskMap map = world.memory().tasks();
-        List<Exposure> all = Exposure.all(map, unnamedHere(world));
+        List<Exposure> all = Exposure.all(map);
         if (wish.action().risks().contains(Action.Risk.STARTS_TASKS)) {
             Predicate<Exposure> started = one -> one.spec().id().equals(wish.subject());
             return protect(all, started, started, map);
         }
-        Set<String> here = TaskContainer.services(containers.stream());
+        Set<String> here = TaskContainer.runningServices(containers);
         Predicate<Exposure> stopped = one -> here.contains(one.spec().id());
         // While the only manager is away, any node may miss its heartbeats.
         return protect(
@@ -122,15 +122,11 @@ public final class DataCheck {
         TaskMap map = world.memory().tasks();
         Set<String> living = survivors.nodes();
         return refuse(
-                Exposure.all(map, unnamedHere(world)).stream()
-                        .filter(one -> !one.spec().oneShot())
-                        .filter(one -> one.kind() == Exposure.Kind.UNNAMED_VOLUME
-                                || living.stream()
-                                        .anyMatch(node -> map.mayStart(one.service(), node)
-                                                && !one.homes().equals(List.of(map.host(node)))))
+                Exposure.all(map).stream()
+                        .filter(one -> one.mayMoveTo(living, map))
                         .map(one -> one.kind() == Exposure.Kind.PINNABLE && mayRunElsewhere(one, survivors, map)
                                 ? new Exposure(one.service(), one.homes(), Exposure.Kind.MOVING)
-                                : one.pinnedLate(Set.of(map.host(map.nodeId())))),
+                                : one),
                 "; " + wayOut + ". To prevent it, while there is a leader: ");
     }
 
@@ -151,13 +147,9 @@ public final class DataCheck {
 
     /** This host's come first: Swarm replaces its tasks after seconds, and those of lost hosts after half a minute. */
     private static List<Call.Tie> ties(Stream<Exposure> exposed, TaskMap map) {
-        return exposed.flatMap(one -> one.tie(map).stream())
+        return exposed.flatMap(one -> one.tie().stream())
                 .sorted(Comparator.comparing(tie -> !tie.host().equals(map.host(map.nodeId()))))
                 .toList();
-    }
-
-    private static Set<String> unnamedHere(World world) {
-        return TaskContainer.withUnnamedVolume(world.containers());
     }
 
     private static @Nullable Plan refuse(Stream<Exposure> exposed, String advice) {

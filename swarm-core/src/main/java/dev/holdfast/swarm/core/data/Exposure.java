@@ -4,12 +4,9 @@ import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.world.TaskMap;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A service that Swarm could start without its data.
@@ -19,20 +16,12 @@ import java.util.stream.Stream;
  */
 public record Exposure(TaskMap.Service service, List<String> homes, Kind kind) {
 
-    /** After a force, the pins must be there before this host's stopped tasks are replaced. */
-    private static final long TIME_TO_PIN_MILLIS = 3000;
-
     /** Whether a pin helps, or why not. */
     public enum Kind {
         PINNABLE("is not tied to its data"),
-        UNNAMED_VOLUME("has a volume without a name, which no new task gets"),
         SEVERAL_HOMES("has replicas with their own data on several hosts"),
-        HOME_UNKNOWN("was not seen running, so its data may be on any host"),
         HOST_NOT_NAMED("runs on a host whose name is not unique, or unfit for a constraint"),
-        UPDATING("is in an update, which a pin would resume"),
-        MOVING("was just being moved, so it is not known where its newest data is"),
-        RESTARTS_TOO_FAST(
-                "has a restart delay under 3 s or the update order start-first, so it could move before it is pinned");
+        MOVING("was just being moved, so it is not known where its newest data is");
 
         private final String text;
 
@@ -43,57 +32,55 @@ public record Exposure(TaskMap.Service service, List<String> homes, Kind kind) {
 
     /** {@return all such services} */
     public static List<Exposure> all(TaskMap map) {
-        return all(map, Set.of());
-    }
-
-    /** @param unnamed the ids of more services with an unnamed volume than the map knows of */
-    static List<Exposure> all(TaskMap map, Set<String> unnamed) {
-        List<Exposure> all = new ArrayList<>();
-        for (TaskMap.Service service : map.services()) {
-            SwarmService spec = service.spec();
-            List<String> homes = map.homes(service).current();
-            if (service.unnamedVolume() || (unnamed.contains(spec.id()) && !SwarmService.isMovable(spec.labels()))) {
-                all.add(new Exposure(service, homes, Kind.UNNAMED_VOLUME));
-            } else if (isLoose(service, map)) {
-                all.add(new Exposure(service, homes, kind(service, homes, map)));
-            }
-        }
-        return all;
+        return map.services().stream()
+                .filter(service -> isLoose(service, map))
+                .map(service -> {
+                    List<String> homes = map.homes(service).current();
+                    return new Exposure(service, homes, kind(homes, map));
+                })
+                .toList();
     }
 
     private static boolean isLoose(TaskMap.Service service, TaskMap map) {
         SwarmService spec = service.spec();
-        if (!spec.localData() || spec.replicas() <= 0 || spec.isPinned()) {
+        List<String> homes = map.homes(service).current();
+        // A service without a home never ran, so it has no data yet.
+        if (!spec.localData() || spec.replicas() <= 0 || spec.isPinned() || homes.isEmpty()) {
             return false;
         }
-        List<String> homes = map.homes(service).current();
-        boolean givenUp = !homes.isEmpty()
-                && (spec.isReleased() || homes.stream().allMatch(spec::abandons))
+        boolean givenUp = (spec.isReleased() || homes.stream().allMatch(spec::abandons))
                 && map.nodes().values().stream().noneMatch(node -> node.lost() == null && homes.contains(node.host()));
-        Set<String> hosts = hosts(service, map);
         return !givenUp
-                && !hosts.isEmpty()
-                && Stream.concat(hosts.stream(), homes.stream()).distinct().count() > 1;
+                && !homes.stream().allMatch(home -> excludes(service, home, map))
+                && map.nodes().keySet().stream().anyMatch(node -> service.fits(node) && lacksData(service, node, map));
     }
 
-    private static Set<String> hosts(TaskMap.Service service, TaskMap map) {
-        return map.nodes().keySet().stream()
-                .filter(service::fits)
-                .map(map::host)
-                .collect(Collectors.toSet());
+    /** {@return whether a task that Swarm moves to that node would not find its own data there} */
+    private static boolean lacksData(TaskMap.Service service, String node, TaskMap map) {
+        List<String> homes = map.homes(service).current();
+        return !homes.contains(map.host(node)) || (homes.size() > 1 && !fillsEveryNode(service, homes, map));
     }
 
-    private static Kind kind(TaskMap.Service service, List<String> homes, TaskMap map) {
-        if (homes.size() != 1) {
-            return homes.isEmpty() ? Kind.HOME_UNKNOWN : Kind.SEVERAL_HOMES;
+    /** Such replicas behave like a global service: each can only start again where one was. */
+    private static boolean fillsEveryNode(TaskMap.Service service, List<String> homes, TaskMap map) {
+        return service.spec().template().onePerNode()
+                && map.nodes().keySet().stream()
+                        .filter(node -> map.mayStart(service, node))
+                        .map(map::host)
+                        .allMatch(homes::contains);
+    }
+
+    /** {@return whether a leader could start it without its data on one of these nodes} */
+    public boolean mayMoveTo(Set<String> nodes, TaskMap map) {
+        return !spec().oneShot()
+                && nodes.stream().anyMatch(node -> map.mayStart(service, node) && lacksData(service, node, map));
+    }
+
+    private static Kind kind(List<String> homes, TaskMap map) {
+        if (homes.size() > 1) {
+            return Kind.SEVERAL_HOMES;
         }
-        if (map.nodes().containsKey(homes.getFirst())) {
-            return Kind.HOST_NOT_NAMED;
-        }
-        if (service.spec().changing()) {
-            return Kind.UPDATING;
-        }
-        return excludes(service, homes.getFirst(), map) ? Kind.MOVING : Kind.PINNABLE;
+        return map.nodes().containsKey(homes.getFirst()) ? Kind.HOST_NOT_NAMED : Kind.PINNABLE;
     }
 
     /** With a pin against the user's own constraints it could run nowhere. */
@@ -104,21 +91,9 @@ public record Exposure(TaskMap.Service service, List<String> homes, Kind kind) {
                 && eligible.stream().map(map::host).noneMatch(host::equals);
     }
 
-    /** {@return the same, if the pin can only be made after a force by one of these hosts} */
-    public Exposure pinnedLate(Set<String> forcing) {
+    /** {@return the pin, if there can be one}  */
+    public Optional<Call.Tie> tie() {
         return kind == Kind.PINNABLE
-                        && forcing.containsAll(homes)
-                        && spec().template().restartDelayMillis() < TIME_TO_PIN_MILLIS
-                ? new Exposure(service, homes, Kind.RESTARTS_TOO_FAST)
-                : this;
-    }
-
-    /** {@return the pin, if there can be one} It may not be enough: see {@link #kind}. */
-    public Optional<Call.Tie> tie(TaskMap map) {
-        return homes.size() == 1
-                        && isLoose(service, map)
-                        && !map.nodes().containsKey(homes.getFirst())
-                        && !excludes(service, homes.getFirst(), map)
                 ? Optional.of(new Call.Tie(spec().id(), spec().name(), homes.getFirst()))
                 : Optional.empty();
     }
@@ -135,9 +110,9 @@ public record Exposure(TaskMap.Service service, List<String> homes, Kind kind) {
     /** {@return the constraint that ties it for good; empty if none does} */
     public Optional<String> constraint() {
         return switch (kind) {
-            case UNNAMED_VOLUME, SEVERAL_HOMES -> Optional.empty();
+            case SEVERAL_HOMES -> Optional.empty();
             case HOST_NOT_NAMED -> Optional.of("node.id==" + homes.getFirst());
-            default -> Optional.of(SwarmService.constraintFor(homes.isEmpty() ? "HOST" : homes.getFirst()));
+            default -> Optional.of(SwarmService.constraintFor(homes.getFirst()));
         };
     }
 
@@ -146,8 +121,7 @@ public record Exposure(TaskMap.Service service, List<String> homes, Kind kind) {
         String name = spec().name();
         return constraint()
                 .map(rule -> "docker service update --constraint-add " + rule + " " + name)
-                .orElseGet(() -> kind == Kind.SEVERAL_HOMES
-                        ? "make " + name + " global, or one service for each of " + Excerpt.join(", ", homes)
-                        : "mount a named volume at each VOLUME of " + name + " (copy the data first)");
+                .orElseGet(() -> "make " + name + " global, or one service for each of " + Excerpt.join(", ", homes)
+                        + "; or add :ro to bind mounts that it only reads");
     }
 }

@@ -60,11 +60,6 @@ public final class DataFindings {
         if (!map.nodeId().equals(world.nodeId()) || !world.hasLeader()) {
             return List.of();
         }
-        Set<String> managers = world.managers().size() < 2
-                ? Set.of()
-                : world.managers().stream()
-                        .map(manager -> map.host(manager.id()))
-                        .collect(Collectors.toSet());
         // A new leader needs some seconds to hear the living nodes, and more to list their tasks.
         List<SwarmNode> nodes = world.nodes();
         List<String> notAway = nodes.stream()
@@ -104,12 +99,12 @@ public final class DataFindings {
                         List.of())));
         Set<String> soonPinned = soonPinned(world);
         Exposure.all(map).stream()
-                .filter(one ->
-                        !one.spec().oneShot() && !soonPinned.contains(one.spec().id()))
+                .filter(one -> one.mayMoveTo(map.nodes().keySet(), map)
+                        && !soonPinned.contains(one.spec().id()))
 
                 // Its remedy would tie a service that was moved to the empty volume.
                 .filter(one -> map.homes(one.service()).left().isEmpty())
-                .forEach(one -> all.add(exposed(one.pinnedLate(managers))));
+                .forEach(one -> all.add(exposed(one)));
         return all.stream()
                 .collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()))
                 .values()
@@ -231,8 +226,8 @@ public final class DataFindings {
         return new Finding(
                 Code.DATA_LEFT_BEHIND,
                 spec.name(),
-                "Service " + spec.name() + " was moved to " + String.join(", ", homes.current())
-                        + " without its data. The old volume is on " + old + ".",
+                (spec.replicas() > 1 ? "A replica of service " : "Service ") + spec.name() + " was moved to "
+                        + String.join(" or ", homes.current()) + " without its data. The old volume is on " + old + ".",
                 remedy);
     }
 

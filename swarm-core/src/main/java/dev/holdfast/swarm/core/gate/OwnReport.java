@@ -70,7 +70,7 @@ public final class OwnReport {
                 world.history().intent(world.now()),
                 world.following().report(),
                 world.value(new Question.Containers())
-                        .map(TaskContainer::withUnnamedVolume)
+                        .map(TaskContainer::dataByService)
                         .orElse(null),
                 Obstacles.first(world),
                 world.memory().foreignForce(),

@@ -1,9 +1,12 @@
 package dev.holdfast.swarm.core.peer;
 
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param observes whether it only says what it would do
  * @param runningServices the ids of the services that have a container on its host; null if not reported, e.g. by a manager with a leader
  * @param intent what it is doing to the cluster, or has just done; the others wait for it
- * @param unnamedVolumes the ids of some services whose container there has a volume without a name; null if not known
+ * @param dataLocations by service id, where the containers on its host keep their data; null if not known
  * @param obstacle why it could not heal now; null if it could
  * @param foreignForce the last one that it knows of
  * @param logEnd the last raft index on its disk; 0 if not known, and unless its leader is lost
@@ -40,7 +43,7 @@ public record AgentReport(
         @Nullable Set<String> runningServices,
         @Nullable Action intent,
         Serving serving,
-        @Nullable Set<String> unnamedVolumes,
+        @Nullable Map<String, DataLocation> dataLocations,
         @Nullable Reason obstacle,
         @Nullable ForeignForce foreignForce,
         ForceNews forces,
@@ -49,13 +52,18 @@ public record AgentReport(
     /** A host with more services does not list them. */
     public static final int MAX_SERVICES = 200;
 
-    /** One is enough to stop a heal. */
-    private static final int MAX_UNNAMED = 20;
+    /** The report must fit one message. Local data is listed first. */
+    private static final int MAX_DATA_LOCATIONS = 60;
 
     public AgentReport {
-        unnamedVolumes = unnamedVolumes == null
+        dataLocations = dataLocations == null
                 ? null
-                : Set.copyOf(unnamedVolumes.stream().sorted().limit(MAX_UNNAMED).toList());
+                : dataLocations.entrySet().stream()
+                        .sorted(Map.Entry.<String, DataLocation>comparingByValue()
+                                .reversed()
+                                .thenComparing(Map.Entry.comparingByKey()))
+                        .limit(MAX_DATA_LOCATIONS)
+                        .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
         runningServices = runningServices == null || runningServices.size() > MAX_SERVICES ? null : runningServices;
     }
 

@@ -47,7 +47,10 @@ public record Homes(List<String> current, List<String> left, boolean returned) {
                 .collect(Collectors.toMap(SwarmTask::slot, task -> task, BinaryOperator.maxBy(newer)));
         List<SwarmTask> last = bySlot.values().stream()
                 .sorted(newer.reversed())
-                .limit(spec.replicas())
+                // While a service is scaled down, it is not yet known which of its tasks stay.
+                .limit(Math.max(
+                        spec.replicas(),
+                        bySlot.values().stream().filter(SwarmTask::isRunning).count()))
                 .toList();
         Set<String> now = new TreeSet<>();
         // Swarm prunes its history, so an old task on a host that was left proves nothing.
@@ -69,6 +72,9 @@ public record Homes(List<String> current, List<String> left, boolean returned) {
             } else {
                 behind.addAll(current);
             }
+        } else if (spec.replicas() >= current.size()) {
+            // Scaling down does not explain a missing host, so its replica has moved to the host of another one.
+            behind.addAll(current);
         }
         return new Homes(
                 List.copyOf(now),

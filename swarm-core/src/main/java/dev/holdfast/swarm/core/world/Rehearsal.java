@@ -130,7 +130,7 @@ public record Rehearsal(World real, Loss loss, World world) {
                 running,
                 null,
                 now.serving(),
-                now.unnamedVolumes(),
+                now.dataLocations(),
                 now.obstacle(),
                 null,
                 ForceNews.NONE,

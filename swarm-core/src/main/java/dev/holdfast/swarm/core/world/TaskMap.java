@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -11,18 +12,19 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +42,9 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
     /** If a leader has not started a lost node's service in this time, a new leader won't either. */
     private static final Duration REPLACE_TIME = Duration.ofMinutes(10);
 
+    /** The leader may list a node that has left as ready for this long. */
+    private static final Duration OLD_ENTRY_LINGERS = Duration.ofMinutes(1);
+
     private static final Duration RECENT_FAILURE = Duration.ofMinutes(10);
     private static final Set<String> STARTING = Set.of("assigned", "accepted", "preparing", "ready", "starting");
     private static final int MAX_REMOVED_SERVICES = 100;
@@ -53,6 +58,7 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
      * @param host its host's name, which it shares with its entries from before a rejoin; its id if that name is of no use
      * @param address empty if unknown
      * @param active whether it is neither drained nor paused
+     * @param listed when this agent first saw the entry
      * @param drained when it was first seen drained
      * @param lost since when the leader has not heard it
      */
@@ -62,8 +68,27 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
             String address,
             long version,
             boolean active,
+            Instant listed,
             @Nullable Instant drained,
-            @Nullable Instant lost) {}
+            @Nullable Instant lost) {
+
+        /** A host that joins again at a new address also has two entries, but those are not ready together for long. */
+        private boolean isOtherHostWithSameName(Node other, Instant now) {
+            // Constraints ignore case.
+            if (!host.equalsIgnoreCase(other.host) || address.equals(other.address)) {
+                return false;
+            }
+            Instant together = listed.equals(other.listed)
+                    ? listed
+                    : Collections.max(List.of(listed, other.listed)).plus(OLD_ENTRY_LINGERS);
+            return !now.isBefore(together)
+                    && Stream.of(lost, other.lost).allMatch(at -> at == null || at.isAfter(together));
+        }
+
+        private Node namedById() {
+            return new Node(id, id, address, version, active, listed, drained, lost);
+        }
+    }
 
     /**
      * Where a service ran; all by node id.
@@ -71,14 +96,14 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
      * @param nodes where a task ran, also if that node has just been lost
      * @param starting where a task was about to run
      * @param eligible where it may run; null for everywhere
-     * @param unnamedVolume whether a task has a volume that its successor will not get
+     * @param reported where its data is, as the hosts that ran it last have said; {@code NONE} if they never did
      */
     public record Service(
             SwarmService spec,
             Set<String> nodes,
             Set<String> starting,
             @Nullable Set<String> eligible,
-            boolean unnamedVolume) {
+            DataLocation reported) {
 
         /** {@return whether its constraints allow a node} If it runs where they don't, one of them was misread. */
         public boolean fits(String node) {
@@ -124,35 +149,35 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
         if (polled && next.equals(this)) {
             return this;
         }
-        next = new TaskMap(next.nodeId, next.nodes, next.servicesOf(workload, seen, world), dataOf(workload, next));
+        List<Service> wanted = next.servicesOf(workload, seen, world);
+        next = new TaskMap(next.nodeId, next.nodes, wanted, dataOf(workload, wanted, next));
         return next.equals(this) ? this : next;
     }
 
     private Map<String, Node> nodesOf(List<SwarmNode> listed, Instant now) {
-        // Constraints ignore case.
-        Function<SwarmNode, String> name = node -> node.hostname().toLowerCase(Locale.ROOT);
-        Map<String, Set<String>> addresses = listed.stream()
-                .filter(node ->
-                        node.isReady() || !Set.of("", "0.0.0.0", "127.0.0.1").contains(addressOf(node)))
-                .collect(Collectors.groupingBy(name, Collectors.mapping(this::addressOf, Collectors.toSet())));
+
         Map<String, Node> all = new TreeMap<>();
         for (SwarmNode node : listed) {
             Optional<Node> before = Optional.ofNullable(nodes.get(node.id()));
-            boolean named = HOST_NAME.matcher(node.hostname()).matches()
-                    && addresses.getOrDefault(name.apply(node), Set.of()).size() <= 1;
             all.put(
                     node.id(),
                     new Node(
                             node.id(),
-                            named ? node.hostname() : node.id(),
+                            node.hostname(),
                             addressOf(node),
                             node.version(),
                             node.isActive(),
+                            before.map(Node::listed).orElse(now),
                             node.availability().equals("drain")
                                     ? before.map(Node::drained).orElse(now)
                                     : null,
                             node.isReady() ? null : before.map(Node::lost).orElse(now)));
         }
+        List<Node> named = List.copyOf(all.values());
+        all.replaceAll((_, node) -> HOST_NAME.matcher(node.host()).matches()
+                        && named.stream().noneMatch(other -> node.isOtherHostWithSameName(other, now))
+                ? node
+                : node.namedById());
         return all;
     }
 
@@ -165,8 +190,7 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
     private List<Service> servicesOf(Workload workload, SwarmSnapshot seen, World world) {
         Placements placements = Placements.of(workload, seen.nodes());
         Map<String, Set<String>> eligible = placements.eligibleNodes();
-        Map<String, Set<String>> unnamed = unnamedVolumes(world);
-        Set<String> here = TaskContainer.services(world.containers().stream());
+        Map<String, Map<String, DataLocation>> reports = dataLocations(world);
         Map<String, Service> known = new HashMap<>();
         services.forEach(service -> known.put(service.spec().id(), service));
         var tasksOf = SwarmTask.byService(workload.tasks());
@@ -175,19 +199,17 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
             SwarmService spec = service.spec();
             Service before = known.get(spec.id());
             Set<String> running = Set.copyOf(service.nodeIds());
-            boolean seenWhole = !running.isEmpty()
-                    && unnamed.keySet().containsAll(running)
-                    && (!running.contains(nodeId) || here.contains(spec.id()));
-            boolean hasUnnamed = spec.template().unnamedVolume()
-                    || running.stream()
-                            .anyMatch(
-                                    node -> unnamed.getOrDefault(node, Set.of()).contains(spec.id()))
-                    || (before != null
-                            && before.unnamedVolume()
-                            && !seenWhole
-                            && before.nodes().containsAll(running));
+            DataLocation reported = running.stream()
+                    .map(node -> reports.getOrDefault(node, Map.of()).get(spec.id()))
+                    .filter(Objects::nonNull)
+                    .max(Comparator.naturalOrder())
+                    .orElse(before == null ? DataLocation.NONE : before.reported());
+            boolean fitsHere = eligible.getOrDefault(spec.id(), nodes.keySet()).contains(nodeId)
+                    && seen.self()
+                            .filter(self -> self.isActive() || self.isHeld())
+                            .isPresent();
             all.add(new Service(
-                    spec.brief(),
+                    spec.brief(hasLocalData(spec, reported, fitsHere), hasFinished(tasksOf.apply(spec))),
                     running.isEmpty()
                                     && before != null
                                     && hasJustLostNode(before, world.now().wall())
@@ -195,21 +217,38 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
                             : running,
                     startingNodes(tasksOf.apply(spec)),
                     eligible.get(spec.id()),
-                    hasUnnamed && !SwarmService.isMovable(spec.labels())));
+                    reported));
         }
         return List.copyOf(all);
     }
 
-    /** {@return the ids of the services with an unnamed volume, for each node of which that is known} */
-    private Map<String, Set<String>> unnamedVolumes(World world) {
-        Map<String, Set<String>> byNode = new HashMap<>();
+    /** Hosts may differ in what they mount. Data is shared if it is so where the service runs, and also here if it could start here. */
+    private static boolean hasLocalData(SwarmService spec, DataLocation reported, boolean fitsHere) {
+        return switch (reported) {
+            case NONE -> spec.localData();
+            case SHARED -> spec.localData() && fitsHere;
+            case LOCAL -> spec.localData() || spec.template().sharedData();
+        };
+    }
+
+    /** Swarm does not replace the last task of a set-up step that has completed, so it can't move. */
+    private static boolean hasFinished(List<SwarmTask> own) {
+        return own.stream().noneMatch(SwarmTask::isWanted)
+                && own.stream()
+                        .max(Comparator.comparing(SwarmTask::at))
+                        .filter(last -> last.state().equals("complete"))
+                        .isPresent();
+    }
+
+    /** {@return by node id and service id, where the running containers keep their data} */
+    private Map<String, Map<String, DataLocation>> dataLocations(World world) {
+        Map<String, Map<String, DataLocation>> byNode = new HashMap<>();
         for (AgentReport report : world.heard(Hosts.PRESENT)) {
-            if (report.unnamedVolumes() != null) {
-                byNode.put(report.nodeId(), report.unnamedVolumes());
+            if (report.dataLocations() != null) {
+                byNode.put(report.nodeId(), report.dataLocations());
             }
         }
-        world.value(new Question.Containers())
-                .ifPresent(here -> byNode.put(nodeId, TaskContainer.withUnnamedVolume(here)));
+        world.value(new Question.Containers()).ifPresent(here -> byNode.put(nodeId, TaskContainer.dataByService(here)));
         return byNode;
     }
 
@@ -234,11 +273,14 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
                         .collect(Collectors.toSet());
     }
 
-    private Map<String, Homes> dataOf(Workload workload, TaskMap next) {
+    private Map<String, Homes> dataOf(Workload workload, List<Service> wanted, TaskMap next) {
+        Map<String, Boolean> local = new HashMap<>();
+        wanted.forEach(service -> local.put(service.spec().id(), service.spec().localData()));
         Map<String, String> renamed = new HashMap<>();
         nodes.values().stream()
                 .filter(node -> next.nodes.containsKey(node.id()))
-                .forEach(node -> renamed.put(node.host(), next.host(node.id())));
+                .sorted(Comparator.comparing(Node::listed))
+                .forEach(node -> renamed.putIfAbsent(node.host(), next.host(node.id())));
         var tasksOf = SwarmTask.byService(workload.tasks().stream()
                 .filter(task -> next.nodes.containsKey(task.nodeId()))
                 .toList());
@@ -246,7 +288,7 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
         Map<String, Homes> all = new TreeMap<>();
         for (SwarmService spec : workload.services()) {
             Homes before = Objects.requireNonNullElse(removed.remove(spec.name()), Homes.NONE);
-            if (spec.localData() && spec.replicas() >= 0) {
+            if (local.getOrDefault(spec.id(), spec.localData()) && spec.replicas() >= 0) {
                 all.put(spec.name(), before.renamed(renamed).after(spec, tasksOf.apply(spec), next::host));
             }
         }

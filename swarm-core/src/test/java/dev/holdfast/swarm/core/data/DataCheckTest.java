@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -40,37 +43,28 @@ class DataCheckTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-        # db ran on, replicas, constraint, restart delay, who answers, drained, pin, refusal
-        m3,    1,  node.id!=none, 5, '', 0, db on host3, ^$
-        m3,    1,  node.id!=none, 0, m2, 0, db on host3, ^$
-        m3,    1,  node.id==m3,   5, m2, 0, '',          ^$
-        m3,    1,  node.id!=m1,   5, '', 0, db on host3, ^$
-        m3,    1,  node.id!=m1,   5, m2, 0, db on host3, ^$
-        m3,    1,  node.id!=none, 5, m3, 0, db on host3, ^$
-        m3,    1,  node.id!=none, 5, '', 1, db on host3, ^$
-        m1,    1,  node.id!=none, 0, '', 0, db on host1, ^$
-        m1,    1,  node.id!=none, 5, m2, 0, db on host1, ^$
-        m1,    1,  node.id!=none, 2, m2, 0, db on host1, restart delay.*heal now.*--constraint-add node.hostname==host1 db
-        m1,    1,  node.id!=none, 0, m2, 2, db on host1, ^$
-        m1,    1,  node.id==m1,   0, m2, 0, '',          ^$
-        m3 m3, 2,  node.id!=none, 5, '', 0, db on host3, ^$
-        m1 m3, 2,  node.id!=none, 5, '', 0, '',          make db global
-        m1 m3, -1, node.id!=none, 5, m2, 0, '',          ^$
-        '',    0,  node.id!=none, 5, '', 0, '',          ^$
-        '',    1,  node.id!=none, 5, '', 0, '',          node.hostname==HOST
-        '',    1,  node.id==m1,   5, '', 0, '',          ^$
+        # db ran on, replicas, constraint, who answers, drained, pin, refusal
+        m3,    1,  node.id!=none, '', 0, db on host3, ^$
+        m3,    1,  node.id!=none, m2, 0, db on host3, ^$
+        m3,    1,  node.id==m3,   m2, 0, '',          ^$
+        m3,    1,  node.id!=m1,   '', 0, db on host3, ^$
+        m3,    1,  node.id!=m1,   m2, 0, db on host3, ^$
+        m3,    1,  node.id!=none, m3, 0, db on host3, ^$
+        m3,    1,  node.id!=none, '', 1, db on host3, ^$
+        m1,    1,  node.id!=none, '', 0, db on host1, ^$
+        m1,    1,  node.id!=none, m2, 0, db on host1, ^$
+        m1,    1,  node.id!=none, m2, 2, db on host1, ^$
+        m1,    1,  node.id==m1,   m2, 0, '',          ^$
+        m3 m3, 2,  node.id!=none, '', 0, db on host3, ^$
+        m1 m3, 2,  node.id!=none, '', 0, '',          make db global
+        m1 m3, -1, node.id!=none, m2, 0, '',          ^$
+        '',    0,  node.id!=none, '', 0, '',          ^$
+        '',    1,  node.id!=none, '', 0, '',          ^$
+        '',    1,  node.id==m1,   '', 0, '',          ^$
         """)
     void aForceIsRefusedWhereNoPinHelps(
-            String ranOn,
-            int replicas,
-            String constraint,
-            long delay,
-            String answering,
-            int drained,
-            String pin,
-            String refusal) {
+            String ranOn, int replicas, String constraint, String answering, int drained, String pin, String refusal) {
         shop.replicas = replicas;
-        shop.restartDelayMillis = delay * 1000;
         shop.constraints.add(constraint);
         if (drained > 0) {
             shop.availability(drained, "drain");
@@ -101,10 +95,11 @@ class DataCheckTest {
     }
 
     @Test
-    void anUpdateIsNotResumed() {
+    void aPausedUpdateIsPinnedLikeAnyOtherService() {
         shop.updating = true;
         shop.look().lose("");
-        assertThat(refusal()).contains("in an update");
+        assertThat(refusal()).isEmpty();
+        assertThat(pins()).isEqualTo("db on host3");
     }
 
     @ParameterizedTest
@@ -114,28 +109,119 @@ class DataCheckTest {
         assertThat(refusal()).contains("not unique", "node.id==m3");
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "m1, 1, '', VOLUME of db",
-        "m3, 1, '', VOLUME of db",
-        "m1, -1, '', VOLUME of db",
-        "m1, 1, movable, ^$",
-        "m1, -2, '', ^$"
-    })
-    void aForceWouldReplaceUnnamedVolumes(String node, int replicas, String label, String refusal) {
+    private String pins() {
+        return Call.Tie.text(DataCheck.pinsForForce(shop.scene.world()));
+    }
+
+    private void assertSilentAndHealedWithoutPins() {
+        assertThat(DataFindings.of(shop.scene.world())).isEmpty();
+        shop.lose("m2");
+        assertThat(refusal()).isEmpty();
+        assertThat(pins()).isEmpty();
+    }
+
+    @Test
+    void anUnnamedVolumeIsNoData() {
         shop.data = false;
         shop.unnamedVolume = true;
-        shop.replicas = replicas;
-        shop.labels.put("holdfast.data", label);
-        shop.runsOn(node)
-                .look()
-                .hears(3, "m3", null, Set.of("db"))
+        shop.runsOn("m1").look();
+        assertSilentAndHealedWithoutPins();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"running, pending", "shutdown, rejected", "shutdown, complete"})
+    void aServiceThatNeverRanOrHasFinishedIsLeftAlone(String desired, String state) {
+        shop.runsOn("").task(1, "m3", desired, state).look();
+        assertSilentAndHealedWithoutPins();
+    }
+
+    @Test
+    void oneReplicaOnEveryHostHasNowhereToMove() {
+        shop.replicas = 3;
+        shop.onePerNode = true;
+        shop.runsOn("m1 m2 m3").look();
+        assertSilentAndHealedWithoutPins();
+    }
+
+    @Test
+    void oneReplicaPerNodeCanMoveToASpareHost() {
+        shop.replicas = 2;
+        shop.onePerNode = true;
+        shop.runsOn("m1 m3").look().lose("");
+        assertThat(refusal()).contains("replicas with their own data");
+    }
+
+    @Test
+    void drainedHostsAreNoReasonToWarn() {
+        assertThat(shop.availability(1, "drain").availability(2, "drain").look().finding(Code.DATA_NOT_PINNED))
+                .isEmpty();
+    }
+
+    @Test
+    void aServiceOnSharedStorageMayMove() {
+        shop.data = false;
+        shop.shared = true;
+        shop.look().runsOn("m2").look();
+        assertSilentAndHealedWithoutPins();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # seen from here, seen by its host, constraint, pin
+            SHARED, SHARED, node.id!=none, ''
+            SHARED, LOCAL,  node.id!=none, db on host3
+            LOCAL,  SHARED, node.id!=none, db on host3
+            LOCAL,  SHARED, node.id!=m1,   ''
+            NONE,   LOCAL,  node.id!=none, ''
+            """)
+    void hostsMayDifferInWhatTheyMount(DataLocation here, DataLocation there, String constraint, String pin) {
+        shop.data = here == DataLocation.LOCAL;
+        shop.shared = here == DataLocation.SHARED;
+        shop.constraints.add(constraint);
+        shop.look()
+                .hears(3, "m3", null, Map.of("db", there))
                 .look()
                 .scene
                 .silent("a3")
                 .pass(20);
-        shop.lose("");
-        assertThat(refusal()).containsPattern(refusal);
+        shop.look().lose("");
+        assertThat(pins()).isEqualTo(pin);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, node.hostname==host3", "20, node.hostname==host3", "600, node.id==m3"})
+    void twoEntriesWithOneNameAreOneHostUnlessBothStayReady(int seconds, String advice) {
+        shop.look().pass(100).nodes.add(Scene.worker(4, true));
+        shop.node(4, "new", "host3", "worker", "active", "ready").look().pass(seconds);
+        assertThat(shop.down(3).look().pass(100).look().finding(Code.DATA_NOT_PINNED))
+                .contains(advice);
+    }
+
+    @Test
+    void aNewAgentIgnoresTheDeadEntryOfAHostWithANewAddress() {
+        shop.nodes.add(Scene.worker(4, true));
+        shop.down(3)
+                .node(4, "new", "host3", "worker", "active", "ready")
+                .runsOn("new")
+                .look()
+                .lose("");
+        assertThat(pins()).isEqualTo("db on host3");
+    }
+
+    @Test
+    void aReplicaThatMovesInWithAnotherIsReported() {
+        shop.replicas = 3;
+        shop.runsOn("m1 m2 m3").look().down(3).runsOn("m1 m2 m1").look();
+        assertThat(shop.finding(Code.DATA_LEFT_BEHIND)).contains("A replica of service db", "old volume is on host3");
+    }
+
+    @Test
+    void scalingDownLeavesNothingBehind() {
+        shop.replicas = 3;
+        shop.runsOn("m1 m2 m3").look();
+        shop.replicas = 2;
+        assertThat(shop.look().runsOn("m1 m2").look().finding(Code.DATA_LEFT_BEHIND))
+                .isEmpty();
     }
 
     @Test
@@ -148,7 +234,7 @@ class DataCheckTest {
         assertThat(admit(RESTART)).isEqualTo(RESTART);
         shop.unnamedVolume = true;
         shop.look();
-        assertThat(admit(RESTART).reason()).isEqualTo(Reason.DATA_AT_RISK);
+        assertThat(admit(RESTART)).isEqualTo(RESTART);
         shop.scene.fact(new Question.Services(), new ApiReply.NotAsked<>());
         assertThat(admit(RESTART).reason()).isEqualTo(Reason.DATA_UNKNOWN);
     }
@@ -166,15 +252,13 @@ class DataCheckTest {
         assertThat(admit(RESTART)).isEqualTo(new Plan.Would(RESTART));
     }
 
-    @ParameterizedTest
-    @CsvSource({"false, pin db on host1", "true, refuse db has a volume without a name"})
-    void aStoppedServiceIsStartedOnlyWithItsData(boolean unnamed, String plan) {
+    @Test
+    void aStoppedServiceIsStartedOnlyWithItsData() {
         shop.oneShot = true;
-        shop.unnamedVolume = unnamed;
         shop.runsOn("m1").look().scene.fact(new Question.Containers(), new ApiReply.Ok<>(List.of()));
         shop.runsOn("").look();
         assertThat(Shop.text(admit(new Plan.Act(new Call.StartService("db"), Reason.STOPPED_BY_FORCE, ""))))
-                .startsWith(plan);
+                .isEqualTo("pin db on host1");
     }
 
     @ParameterizedTest

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.data;
 
 import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -42,7 +43,8 @@ final class Shop {
             new ArrayList<>(List.of(Scene.manager(1, true), Scene.manager(2, true), Scene.manager(3, true)));
     String id = "db";
     int replicas = 1;
-    long restartDelayMillis = 5000;
+    boolean onePerNode;
+    boolean shared;
     boolean data = true;
     boolean oneShot;
     boolean updating;
@@ -115,7 +117,7 @@ final class Shop {
                 data,
                 oneShot,
                 new SwarmService.Template(
-                        List.copyOf(constraints), List.of(), Placements.Resources.NONE, restartDelayMillis, false));
+                        List.copyOf(constraints), List.of(), Placements.Resources.NONE, onePerNode, shared));
         var web = new SwarmService(
                 "web", "web", 2, Map.of(), List.of(), 1, false, false, false, SwarmService.Template.of(List.of()));
         List<SwarmTask> all = new ArrayList<>(tasks);
@@ -136,6 +138,7 @@ final class Shop {
                                         task.serviceId(),
                                         "m1",
                                         false,
+                                        DataLocation.NONE,
                                         unnamedVolume && task.serviceId().equals(id)))
                                 .toList()));
         return this;
@@ -154,7 +157,7 @@ final class Shop {
     }
 
     /** The agent on host n reports on a node. */
-    Shop hears(int n, String nodeId, Set<String> running, Set<String> unnamed) {
+    Shop hears(int n, String nodeId, Set<String> running, Map<String, DataLocation> locations) {
         scene.hears(new AgentReport(
                 "a" + n,
                 false,
@@ -169,7 +172,7 @@ final class Shop {
                 running,
                 null,
                 Serving.NONE,
-                unnamed,
+                locations,
                 null,
                 null,
                 ForceNews.NONE,

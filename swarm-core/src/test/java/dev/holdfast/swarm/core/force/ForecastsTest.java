@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
@@ -18,7 +17,6 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.whatif.Forecasts;
 import dev.holdfast.swarm.core.world.Question;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -66,19 +64,6 @@ class ForecastsTest {
                         "data at risk",
                         2,
                         s -> assertThat(ofA(s.runs("db", true, 1, 2)).reason()).isEqualTo(Reason.DATA_AT_RISK)),
-                new Story("an unnamed volume on the survivor", 2, s -> {
-                    s.runs("db", false, 1)
-                            .a
-                            .scene
-                            .fact(
-                                    new Question.Containers(),
-                                    new ApiReply.Ok<>(
-                                            List.of(new TaskContainer("db1", "db1", "db", "db", "m1", false, true))));
-                    assertThat(ofA(s))
-                            .returns(Reason.DATA_AT_RISK, PeerReply.Forecast::reason)
-                            .asString()
-                            .contains("each VOLUME of db");
-                }),
                 new Story("observe", 2, s -> {
                     s.a.policy(HealMode.OBSERVE);
                     assertThat(ofA(s).kind()).isEqualTo(PeerReply.Forecast.Verdict.WOULD_FORCE);

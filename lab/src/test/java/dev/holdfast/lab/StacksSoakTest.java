@@ -1,0 +1,200 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.lab.SwarmTrial.Setup;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Heals Swarms that run the files in {@code stacks/}. The second of two managers is lost, and a worker lives that could take any task. */
+@EndToEnd
+@Tag("swarm-matrix")
+@Tag("soak")
+class StacksSoakTest {
+    private static final Setup SETUP = Setup.of(2).withWorkers(1).withRestarts();
+
+    @Test
+    void ordinaryStacksAreHealed(Lab lab) throws Exception {
+        SwarmTrial.run("ordinary stack files", lab, SETUP, trial -> {
+            Dockerd healer = trial.manager(1);
+            Dockerd worker = trial.cluster().workers().getFirst();
+            AgentProcess agent = trial.agent(healer);
+            prepare(trial);
+            mountNas(trial);
+            deploy(trial, trial.manager(2), List.of("shared", "tied"));
+            deploy(trial, healer, List.of("cache", "grace", "paused"));
+            setOthers(trial, healer, "pause");
+            pauseUpdate(healer);
+            setOthers(trial, healer, "active");
+            awaitWarning(agent, "paused");
+            assertThat(agent.status().toString()).doesNotContainPattern("Service (cache|grace|shared|tied)_it");
+            String volume = healer.get("/containers/" + task(healer, "cache") + "/json")
+                    .at("/Mounts/0/Name")
+                    .asText();
+
+            healAndAssertAtHome(trial, List.of("paused"));
+
+            for (String stack : List.of("cache", "grace", "shared")) {
+                Await.until(
+                        stack + " to run",
+                        SwarmTrial.REUNION,
+                        () -> !(task(healer, stack) + task(worker, stack)).isEmpty());
+            }
+            assertThat(task(healer, "tied") + task(worker, "tied")).isEmpty();
+            assertThat(agent.status().toString()).doesNotContain("data-left-behind");
+            Path starts = healer.data().resolve("volumes/" + volume + "/_data/starts");
+            assertThat(starts).isNotEmptyFile();
+            String keeper = healer.docker("ps", "-a", "-f", "label=holdfast.kept", "--format", "{{.Names}}");
+            assertThat(agent.log()).contains("docker rm -v " + keeper);
+            healer.docker("cp", keeper + ":/data/starts", healer.host().folder().toString());
+            healer.docker("rm", "-v", keeper);
+            assertThat(starts).doesNotExist();
+        });
+    }
+
+    @RepeatedTest(10)
+    void pinsWinAgainstStartFirstAndAShortRestartDelay(Lab lab) throws Exception {
+        SwarmTrial.run("start-first and a short restart delay", lab, SETUP, trial -> {
+            List<String> stacks = List.of("nodelay", "startfirst");
+            prepare(trial);
+            deploy(trial, trial.manager(1), stacks);
+            stacks.forEach(stack -> awaitWarning(trial.agent(trial.manager(1)), stack));
+            healAndAssertAtHome(trial, stacks);
+        });
+    }
+
+    @Test
+    void replicasWithTheirOwnDataBlockTheHeal(Lab lab) throws Exception {
+        SwarmTrial.run("replicas with their own data", lab, SETUP, trial -> {
+            AgentProcess agent = trial.agent(trial.manager(1));
+            prepare(trial);
+            deploy(trial, "replicas");
+            Await.until(
+                    "the warning",
+                    SwarmTrial.RAFT,
+                    () -> agent.status().toString().contains("replicas with their own data"));
+            trial.manager(2).host().link().cut();
+            agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
+            trial.assertForces(0);
+        });
+    }
+
+    private static void healAndAssertAtHome(SwarmTrial trial, List<String> stacks) {
+        Dockerd healer = trial.manager(1);
+        Dockerd worker = trial.cluster().workers().getFirst();
+        List<String> before = stacks.stream().map(stack -> task(healer, stack)).toList();
+        trial.manager(2).host().link().cut();
+        healer.awaitForceCall(SwarmTrial.REUNION);
+        for (String stack : stacks) {
+            Await.until("a new task of " + stack, SwarmTrial.REUNION, () -> {
+                String now = task(healer, stack);
+                return !now.isEmpty() && !before.contains(now);
+            });
+        }
+        Await.until(
+                "the worker to be ready",
+                SwarmTrial.REUNION,
+                () -> Swarm.nodes(healer).stream()
+                        .anyMatch(node ->
+                                node.role().equals("worker") && node.state().equals("ready")));
+        for (String stack : stacks) {
+            assertThat(worker.data().resolve("volumes/" + stack + "_vol/_data/starts"))
+                    .doesNotExist();
+        }
+    }
+
+    private static void prepare(SwarmTrial trial) {
+        trial.cluster().engines().forEach(engine -> shell(trial, engine, """
+                cp -a engine/root app && cd app && mkdir data
+                printf '#!/bin/sh\\ntrap exit TERM\\nbusybox sleep 100000 & wait\\n' >bin/app && chmod +x bin/app
+                tar -c . | docker import - localhost:9/app
+                tar -c . | docker import -c 'VOLUME /data' - localhost:9/app:volume
+                """));
+        Swarm.createNetwork(trial.manager(1), "shop_net");
+    }
+
+    /** The engines, in their own mount namespaces, share a plain folder. The agents see a Gluster mount without a server there. */
+    private static void mountNas(SwarmTrial trial) throws Exception {
+        Path nas = Files.createDirectory(trial.lab().folder().resolve("nas"));
+        shell(
+                trial,
+                trial.manager(1),
+                "mount -i -t fuse.glusterfs -o fd=3,rootmode=40000,user_id=0,group_id=0 nas $NAS 3<>/dev/fuse");
+        trial.lab().closeWithLab(() -> Command.run("umount", "-l", nas.toString()));
+    }
+
+    private static void pauseUpdate(Dockerd manager) {
+        String first = task(manager, "paused");
+        manager.docker("service", "update", "-d", "--force", "--no-resolve-image", "paused_it");
+        String second = awaitTaskAfter(first, manager);
+        manager.docker("kill", second);
+        awaitTaskAfter(second, manager);
+        assertThat(manager.get("/services/paused_it").at("/UpdateStatus/State").asText())
+                .isEqualTo("paused");
+    }
+
+    private static String awaitTaskAfter(String previous, Dockerd manager) {
+        Await.until(
+                "the next task", SwarmTrial.RAFT, () -> !List.of("", previous).contains(task(manager, "paused")));
+        return task(manager, "paused");
+    }
+
+    /** Starts the stacks on one host, without a constraint. */
+    private static void deploy(SwarmTrial trial, Dockerd home, List<String> stacks) {
+        setOthers(trial, home, "pause");
+        stacks.forEach(stack -> deploy(trial, stack));
+        stacks.forEach(stack -> Await.until(
+                stack + " to run", SwarmTrial.RAFT, () -> !task(home, stack).isEmpty()));
+        setOthers(trial, home, "active");
+    }
+
+    private static void deploy(SwarmTrial trial, String stack) {
+        Path file = Path.of("src/test/resources/stacks", stack + ".yml").toAbsolutePath();
+        shell(trial, trial.manager(1), "docker stack deploy --resolve-image never -c '" + file + "' " + stack);
+    }
+
+    private static void setOthers(SwarmTrial trial, Dockerd home, String availability) {
+        trial.cluster().engines().stream()
+                .filter(engine -> !engine.equals(home))
+                .forEach(other -> trial.manager(1)
+                        .docker(
+                                "node",
+                                "update",
+                                "--availability",
+                                availability,
+                                other.host().name()));
+    }
+
+    private static void awaitWarning(AgentProcess agent, String stack) {
+        Await.until(
+                "the warning about " + stack,
+                SwarmTrial.RAFT,
+                () -> agent.status().toString().contains("node.hostname==m1 " + stack + "_it"));
+    }
+
+    /** {@return the id of the stack's running container on that engine; empty if there is none} */
+    private static String task(Dockerd engine, String stack) {
+        return engine.get("/containers/json")
+                .valueStream()
+                .filter(container -> container.at("/Names/0").asText().startsWith("/" + stack + "_it"))
+                .map(container -> container.path("Id").asText())
+                .findFirst()
+                .orElse("");
+    }
+
+    private static void shell(SwarmTrial trial, Dockerd engine, String script) {
+        engine.host()
+                .exec(
+                        SwarmTrial.RAFT,
+                        "env",
+                        "DOCKER_HOST=" + engine.url(),
+                        "NAS=" + trial.lab().folder().resolve("nas"),
+                        "sh",
+                        "-ec",
+                        script);
+    }
+}

@@ -1,0 +1,11 @@
+# A folder that every host mounts from a NAS, Gluster or Ceph.
+# Right: no warning, no pin, no data-left-behind. After a heal it runs on a survivor.
+version: "3.8"
+services:
+  it:
+    image: localhost:9/app
+    command: [sh, -c, "busybox date +%s >> /data/starts; exec app"]
+    networks: [shop_net]
+    volumes: ["${NAS}:/data"]
+    deploy: {endpoint_mode: dnsrr}
+networks: {shop_net: {external: true}}

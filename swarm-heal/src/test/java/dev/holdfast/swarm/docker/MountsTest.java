@@ -1,0 +1,131 @@
+package dev.holdfast.swarm.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.github.dockerjava.api.command.ListVolumesResponse;
+import com.github.dockerjava.api.model.Container;
+import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.docker.EngineJson.EngineService;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class MountsTest {
+    private String table = """
+            nas:/pi1 / nfs rw 0 0
+            nas:/all /mnt/nas nfs4 rw 0 0
+            /dev/sdb /mnt/nas/disk ext4 rw 0 0
+            //nas/media /mnt/my\\040media cifs rw 0 0
+            localhost:/gv0 /mnt/gluster fuse.glusterfs rw 0 0
+            10.0.0.1:/ /var/data ceph rw 0 0
+            systemd-1 /mnt/idle autofs rw 0 0
+            systemd-1 /mnt/usb autofs rw 0 0
+            /dev/sdc /mnt/usb ext4 rw 0 0
+            a:b /mnt/pool fuse.mergerfs rw 0 0
+            """;
+
+    private Mounts mounts() throws IOException {
+        ListVolumesResponse volumes = EngineJson.JSON.readValue("""
+                {"Volumes":[{"Name":"plain","Mountpoint":"/docker/volumes/plain/_data","Options":null},
+                            {"Name":"external","Options":{"type":"nfs"}}]}""", ListVolumesResponse.class);
+        return new Mounts(MountTable.parse(table), volumes::getVolumes);
+    }
+
+    private DataLocation ofService(String label, String mount) throws IOException {
+        return mounts().of(EngineJson.JSON.readValue("""
+                {"Spec":{"Labels":{"holdfast.data":"%s"},"TaskTemplate":{"ContainerSpec":{"Mounts":[{%s}]}}}}
+                """.formatted(label, mount), EngineService.class));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            LOCAL  | /srv/db,/development,/run/media/disk,/etc/letsencrypt,/tmp/db,/var/lib/docker/volumes/db/_data
+            LOCAL  | /mnt,/mnt/nas2,/mnt/nas/disk/db,/mnt/nas/../db,/mnt/usb/db,/mnt/pool/db
+            SHARED | /mnt/nas,/mnt/nas/db/,/mnt/my media/a,/mnt/gluster/{{.Task.Slot}},/var/data/db,/mnt/idle/db
+            NONE   | /var/run/docker.sock,/tmp/app.sock,/dev/net/tun,/run/dbus,/etc/localtime,/lib/modules
+            NONE   | /,/tmp,/var/log/traefik,/var/lib/docker/,/var/lib/docker/volumes,/usr/bin/docker
+            """)
+    void writableBindMounts(DataLocation expected, String paths) throws IOException {
+        for (String path : paths.split(",", -1)) {
+            assertThat(ofService("", "\"Type\":\"bind\",\"Source\":\"" + path + "\""))
+                    .as(path)
+                    .isEqualTo(expected);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            LOCAL  | db               | ''                | ''
+            LOCAL  | db{{.Task.Slot}} | local             | ''
+            NONE   | db{{.Task.ID}}   | ''                | ''
+            NONE   | ''               | ''                | ''
+            NONE   | db               | ''                | "type":"tmpfs"
+            SHARED | db               | ''                | "type":"nfs"
+            SHARED | db               | local             | "type":"cifs"
+            LOCAL  | plain            | ''                | "type":"nfs"
+            SHARED | external         | ''                | ''
+            LOCAL  | db               | ''                | "type":"ext4","device":"/dev/sdb"
+            LOCAL  | db               | ''                | "type":"nfs","o":"bind","device":"/srv/db"
+            SHARED | db               | ''                | "type":"none","o":"rw,bind","device":"/mnt/gluster/db"
+            SHARED | db               | glusterfs:latest  | ''
+            SHARED | db               | rexray/ebs        | ''
+            LOCAL  | db               | local-persist     | "mountpoint":"/srv/db"
+            SHARED | db               | local-persist     | "mountpoint":"/mnt/nas/db"
+            """)
+    void volumes(DataLocation expected, String name, String driver, String options) throws IOException {
+        String mount = """
+                "Type":"volume","Source":"%s","VolumeOptions":{"DriverConfig":{"Name":"%s","Options":{%s}}}""".formatted(name, driver, options);
+        assertThat(ofService("", mount)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            LOCAL | ''      | "Type":"volume","Source":"db","ReadOnly":true
+            NONE  | ''      | "Type":"bind","Source":"/srv/conf","ReadOnly":true
+            NONE  | movable | "Type":"bind","Source":"/srv/db"
+            NONE  | ''      | "Type":"tmpfs"
+            NONE  | ''      | "Type":"cluster","Source":"db"
+            LOCAL | ''      | "Type":"future","Source":"db"
+            LOCAL | ''      | "Source":"external"},{"Source":"db"
+            """)
+    void otherMounts(DataLocation expected, String label, String mount) throws IOException {
+        assertThat(ofService(label, mount)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/docker/volumes, SHARED", "/docker/volumes/db, SHARED", "/docker, LOCAL"})
+    void dockersOwnFolderOnANas(String mountPoint, DataLocation expected) throws IOException {
+        table = "nas:/a " + mountPoint + " nfs rw 0 0";
+        assertThat(ofService("", "\"Source\":\"db\"")).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            NONE   | "Name":"HEX","Driver":"local"
+            NONE   | "Name":"db.1.task7","Driver":"local"
+            LOCAL  | "Name":"plain","Driver":"local"
+            SHARED | "Name":"external","Driver":"local"
+            SHARED | "Source":"/mnt/nas/db","RW":true
+            LOCAL  | "Source":"/srv/db","RW":true
+            NONE   | "Source":"/srv/db","RW":false
+            NONE   | "Type":"tmpfs","Source":"","RW":true
+            """)
+    void runningContainers(DataLocation expected, String mount) throws IOException {
+        String container = """
+                {"Labels":{"com.docker.swarm.task.id":"task7"},"Mounts":[{%s}]}""".formatted(mount.replace("HEX", "0f".repeat(32)));
+        assertThat(mounts().of(EngineJson.JSON.readValue(container, Container.class)))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void followsSymbolicLinks(@TempDir Path folder) throws IOException {
+        Files.createSymbolicLink(folder.resolve("data"), Path.of("/mnt/nas"));
+        Files.createSymbolicLink(folder.resolve("loop"), Path.of("loop"));
+        assertThat(MountTable.parse(table).isShared(folder + "/data/db")).isTrue();
+        assertThat(MountTable.parse(table).isShared(folder + "/loop/db")).isFalse();
+    }
+}
