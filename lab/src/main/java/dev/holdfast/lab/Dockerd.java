@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -26,7 +25,6 @@ public final class Dockerd implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Duration READY_LIMIT = Duration.ofSeconds(60);
     private static final Pattern FORCE = Pattern.compile("ForceNewCluster\\\\*\":true");
-    private static final Pattern EPHEMERAL_PORT = Pattern.compile("ListenAddr\\\\*\":\\\\*\"[^\"]*:\\d{5}");
     private static final Pattern REQUEST = Pattern.compile("msg=\"(Calling [A-Z]+ /|handling [A-Z]+ request)");
     private static final Pattern CHANGING_CALL = Pattern.compile(
             "(?:Calling (?<method>POST|PUT|DELETE|PATCH) (?<path>[^\\s\"]+)"
@@ -333,18 +331,11 @@ public final class Dockerd implements AutoCloseable {
         return calls;
     }
 
-    /**
-     * How many calls to force a new cluster the engine has received, from its log. Docker's race can leave the overlay network dead after any force.
-     * The two calls that then revive it do not count: one that stops the node with a taken port, and the next one.
-     */
+    /** How many calls to force a new cluster the engine has received, from its log. */
     public long forceCalls() {
-        List<Boolean> stops = runs.stream()
+        return runs.stream()
                 .flatMap(run -> run.lines().stream())
                 .filter(line -> FORCE.matcher(line.text()).find())
-                .map(line -> EPHEMERAL_PORT.matcher(line.text()).find())
-                .toList();
-        return IntStream.range(0, stops.size())
-                .filter(i -> !stops.get(i) && (i == 0 || !stops.get(i - 1)))
                 .count();
     }
 

@@ -51,7 +51,7 @@ record HealNowCommand(Output output) implements Subcommand {
                 && output.terminal()
                         .ask(
                                 "\nForce a new cluster from this host now? It stops the service containers here for half a minute,"
-                                        + " and may restart Docker, which stops the other containers too. Type yes: ")
+                                        + " and restarts Docker, which stops the other containers too. Type yes: ")
                         .filter(answer -> answer.strip().equals("yes"))
                         .isPresent();
     }

@@ -3,6 +3,7 @@ package dev.holdfast.agent.heal;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.loop.HealListener;
 import java.util.function.Consumer;
@@ -27,7 +28,7 @@ public final class HealEventForwarder implements HealListener {
     @Override
     public void round(Round round) {
         SwarmSnapshot seen = round.world().engine().snapshot();
-        if (seen != null) {
+        if (seen != null && !Recovery.keepsAddress(round.world())) {
             polls.polled(seen, round.world().memory().everInSwarm());
         }
     }

@@ -69,9 +69,13 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
                 .takeWhile(word -> !word.equals("dev.holdfast.agent.Main"))
                 .collect(Collectors.toCollection(ArrayList::new));
         command.addAll(List.of(PinWatchdogProcess.class.getName(), dockerHost.toString()));
-        Process process = Detached.process(command)
+        return new PinWatchdogProcess(Detached.process(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+                .start());
+    }
+
+    @Override
+    public void awaitReady() throws IOException {
         CompletableFuture<Void> limit = CompletableFuture.runAsync(
                 process::destroyForcibly,
                 CompletableFuture.delayedExecutor(READY_WITHIN.toSeconds(), TimeUnit.SECONDS));
@@ -85,7 +89,6 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
         } finally {
             limit.cancel(false);
         }
-        return new PinWatchdogProcess(process);
     }
 
     @Override

@@ -112,7 +112,7 @@ final class Observer {
                 "forces a new cluster, which restarts its tasks"
                         + (force.pins().isEmpty() ? "" : " and needs pins for " + Call.Tie.text(force.pins()));
             case Call.RestartEngine _ -> "restarts Docker";
-            case Call.ReviveNetwork _ -> "stops its node and forces again";
+            case Call.StopContainer _ -> "stops the container %.12s".formatted(subject);
             case Call.StartContainer _ -> "starts the container %.12s".formatted(subject);
             case Call.StartService _ ->
                 "starts the service "
@@ -130,9 +130,15 @@ final class Observer {
             case Call.Remove _ -> "removes the node " + node;
             case Call.Pin pin -> "pins " + Call.Tie.text(pin.ties());
             case Call.Unpin unpin -> "unpins " + Call.Tie.text(unpin.ties());
-            case Call.Pause _ -> "pauses the node " + node;
-            case Call.Resume _ -> "resumes the node " + node;
-            case Call.StartNode _, Call.AbortJoin _, Call.Label _, Call.Attach _, Call.EndRejoin _ -> "";
+            case Call.Drain drain ->
+                "drains "
+                        + String.join(
+                                ", ",
+                                drain.nodeIds().stream()
+                                        .map(world.memory().tasks()::host)
+                                        .toList());
+            case Call.Activate _ -> "makes the node " + node + " active again";
+            case Call.Snapshot _, Call.AbortJoin _, Call.Label _, Call.Attach _, Call.EndRejoin _ -> "";
         };
     }
 }

@@ -24,8 +24,9 @@ final class HealMeters extends SnapshotMeters<Healing> {
     /** The actions for services that run but are not reached. Every other one counts as a repair. */
     private static final Set<Action> CURES = EnumSet.of(
             Action.RESTART_ENGINE,
-            Action.REVIVE_NETWORK,
-            Action.START_NODE,
+            Action.DRAIN,
+            Action.ACTIVATE,
+            Action.STOP_CONTAINER,
             Action.START_CONTAINER,
             Action.START_SERVICE,
             Action.RECONNECT,

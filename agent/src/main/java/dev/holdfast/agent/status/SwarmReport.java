@@ -243,7 +243,7 @@ public record SwarmReport(
                 world.clusterId(),
                 world.version(),
                 ServiceHealth.of(world)
-                        .map(health -> Services.of(health, healing.round().plan(Rules.RESTART_ENGINE)))
+                        .map(health -> Services.of(health, healing.round().plan(Rules.RECOVER)))
                         .orElseGet(() -> heals
                                 ? Services.of(Outage.of(world, world.engine().leaderSeen()))
                                 : null),

@@ -15,7 +15,7 @@ import java.util.function.BiFunction;
  * @param host the host that decides; empty if no host holds a virtual address
  * @param plan for example {@code force} or {@code refuse}; {@code unknown} if that host can't tell
  * @param reason the name under which {@code heal status} would show that plan
- * @param afterSeconds from the moment when Docker reports that there is no leader
+ * @param afterSeconds from the loss to the force
  * @param text the same as a sentence
  */
 public record HealingForecast(String host, String plan, String reason, long afterSeconds, String text) {
@@ -59,12 +59,12 @@ public record HealingForecast(String host, String plan, String reason, long afte
         String text = switch (it.kind()) {
             case FORCE ->
                 host + " heals it " + Layout.span(it.afterSeconds())
-                        + " after Docker reports the loss, which takes 15 to 45 s."
+                        + " after the loss, or as soon as Docker has noticed it."
                         + (it.delay() == null
                                 ? ""
                                 : " Reason for the delay: " + it.delay().text() + ".")
                         + " Healing stops the service containers on " + host
-                        + " for about 40 s, and may restart Docker there.";
+                        + " for about half a minute, and restarts Docker there.";
             case WOULD_FORCE -> host + " could heal it, but its policy is observe.";
             case REFUSE, NOTHING_TO_DO -> host + " does not heal it: " + why;
             case UNKNOWN -> host + " can't tell yet whether it heals it: " + why;

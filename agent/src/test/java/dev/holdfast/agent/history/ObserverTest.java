@@ -112,8 +112,8 @@ class ObserverTest {
         }
         now = world.now();
         if (wrong.contains("force")) {
-            Plan.Act force =
-                    new Plan.Act(new Call.Force(null, "m1", 1, List.of(), Set.of(), List.of()), Reason.QUORUM_LOST, "");
+            Plan.Act force = new Plan.Act(
+                    new Call.Force(null, "m1", 1, "", Set.of(), Set.of(), List.of()), Reason.QUORUM_LOST, "");
             world = world.after(new Observation.Recorded(History.Entry.begin(1, force, now)
                     .end(wrong.contains("unsure") ? Result.UNKNOWN : Result.SUCCESS, "", now)));
         }

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.Daemon;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -71,6 +72,7 @@ public final class Scene {
                 start,
                 Settings.of(new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, heal, Set.of())),
                 Memory.EMPTY);
+        fact(new Question.DaemonStatus(), new ApiReply.Ok<>(new Daemon("first", null)));
         fact(new Question.Disk(), Storage.WELL);
         fact(new Question.Addresses(), Set.of(InetAddress.ofLiteral("10.0.0.1")));
         fact(new Question.Containers(), new ApiReply.Ok<>(List.of()));

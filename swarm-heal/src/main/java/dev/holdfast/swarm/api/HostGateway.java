@@ -28,15 +28,15 @@ public interface HostGateway {
     ApiReply<String> removeLink(int index);
 
     /**
-     * Starts the process that makes a force's pins if the agent does not, and waits until it is ready.
-     *
-     * @throws IOException if it is not within a minute
+     * Starts the process that makes a force's pins if the agent does not, without waiting for it.
      */
     @Changes
     Watchdog startPinWatchdog() throws IOException;
 
     /** A process that outlives the agent. */
     interface Watchdog extends AutoCloseable {
+        /** Waits until it has loaded its code. Throws if that fails, or takes over a minute. */
+        default void awaitReady() throws IOException {}
 
         /** Says that the force is sent now. Throws if the process has ended. */
         void arm(List<Call.Tie> pins);

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.api;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.Daemon;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
-import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -66,10 +66,12 @@ public interface ServiceGateway {
     /** The containers outside of services, running or not. */
     ApiReply<List<StandaloneContainer>> standalone();
 
-    /** What a restart of this engine could break. */
-    default ApiReply<List<RestartHarm>> restartHarms() {
-        return new ApiReply.Ok<>(List.of());
-    }
+    /** Which run of the daemon this is, and whether it could start again. */
+    ApiReply<Daemon> daemon();
+
+    /** Stops a running container. */
+    @Changes
+    ApiReply<String> stop(String containerId);
 
     /** Starts a container that has stopped. */
     @Changes

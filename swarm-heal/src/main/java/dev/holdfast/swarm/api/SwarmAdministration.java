@@ -81,9 +81,13 @@ public interface SwarmAdministration {
         }
     }
 
-    /** Pauses an active node and gives it the label {@code holdfast.paused}, or undoes that. */
+    /** Drains an active node and gives it the label {@code holdfast.drained}, or undoes that. */
     @Changes
-    ApiReply<String> hold(String nodeId, boolean held);
+    ApiReply<String> setDrained(String nodeId, boolean drained);
+
+    /** Makes raft write a snapshot. Repeat an interrupted call, which may have left the snapshot interval at 1. */
+    @Changes
+    ApiReply<String> snapshot();
     /** Passes each object of the Swarm on. {@return the ids of the nodes that were healthy afterwards} */
     ApiReply<Set<String>> readSpecs(Consumer<Spec> each);
 

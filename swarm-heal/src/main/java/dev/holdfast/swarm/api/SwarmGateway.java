@@ -19,14 +19,6 @@ public interface SwarmGateway {
     @Changes
     ApiReply<String> forceNewCluster(ForceRequest request);
 
-    /**
-     * Restarts this node's overlay network after a force left it dead. The cause is a race in the engine: the new node
-     * takes the network before the old one releases it. So one call stops the node, and a second one starts it. Safe
-     * only if this is the only manager.
-     */
-    @Changes
-    ApiReply<String> reviveNetwork(ForceRequest request);
-
     /** {@return where the engine keeps its data; empty until the engine has reported it} */
     default String dataFolder() {
         return "";

@@ -22,9 +22,9 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Daemon;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
-import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -245,13 +245,18 @@ public final class DockerServiceGateway implements ServiceGateway {
                         text(container.getId()),
                         StandaloneContainers.name(container),
                         !"exited".equals(StandaloneContainers.state(container).getStatus()),
-                        RestartHarms.isMeantToRun(container),
+                        StandaloneContainers.startsWithDaemon(container),
                         instant(StandaloneContainers.state(container).getStartedAt())));
     }
 
     @Override
-    public ApiReply<List<RestartHarm>> restartHarms() {
-        return RestartHarms.read(api, settingsFile);
+    public ApiReply<Daemon> daemon() {
+        return DockerDaemon.read(api, settingsFile);
+    }
+
+    @Override
+    public ApiReply<String> stop(String containerId) {
+        return api.command("POST", "/containers/" + containerId + "/stop", null);
     }
 
     @Override

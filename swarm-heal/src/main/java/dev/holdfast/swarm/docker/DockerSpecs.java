@@ -49,7 +49,7 @@ record DockerSpecs(DockerApi api) {
                     return api.list("/nodes", ObjectNode.class, node -> node);
                 })
                 .map(nodes -> {
-                    nodes.forEach(node -> DockerSwarmAdministration.removeHold(node.withObject("/Spec")));
+                    nodes.forEach(node -> DockerSwarmAdministration.removeDrain(node.withObject("/Spec")));
                     byHost(nodes)
                             .forEach((host, node) -> each.accept(whole(
                                     Kind.NODE, host, node.withObject("/Spec").retain("Labels", "Availability"))));

@@ -33,6 +33,7 @@ import java.util.stream.Stream;
 public final class DockerSwarmAdministration implements SwarmAdministration {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final String SAVED_INTERVAL = "holdfast.snapshot-interval";
 
     private final DockerApi api;
     private final DockerSwarmGateway engine;
@@ -133,7 +134,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
             DockerServiceGateway.removePin(spec);
         }
         spec.remove("Role");
-        removeHold(spec);
+        removeDrain(spec);
         boolean node = kind.equals("node");
         if (node && spec.path("Labels").isEmpty() && text(spec, "Availability").equals("active")) {
             return Optional.empty();
@@ -154,27 +155,52 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                 .then(spec -> api.update("/nodes/" + to, "", own -> {
                     own.set("Labels", spec.path("Labels").isObject() ? spec.path("Labels") : own.objectNode());
                     own.put("Availability", text(spec, "Availability"));
-                    removeHold(own);
+                    removeDrain(own);
                 }));
     }
 
     @Override
-    public ApiReply<String> hold(String nodeId, boolean held) {
-        return api.update("/nodes/" + nodeId, "", spec -> setHold(spec, held));
+    public ApiReply<String> setDrained(String nodeId, boolean drained) {
+        return api.update("/nodes/" + nodeId, "", spec -> setDrain(spec, drained));
     }
 
-    static void setHold(ObjectNode spec, boolean held) {
-        removeHold(spec);
-        if (held && text(spec, "Availability").equals("active")) {
-            spec.put("Availability", "pause").withObject("/Labels").put(SwarmNode.HELD, "true");
+    /**
+     * A restarted manager skips its election only if the log after its last snapshot is short, and not empty (swarmkit,
+     * {@code campaignWhenAble}). Docker has no call for a snapshot, so this lowers the interval. A label keeps the old one meanwhile.
+     */
+    @Override
+    public ApiReply<String> snapshot() {
+        return api.update("/swarm", "", spec -> {
+                    spec.withObject("/Labels")
+                            .putIfAbsent(
+                                    SAVED_INTERVAL,
+                                    spec.textNode(
+                                            spec.at("/Raft/SnapshotInterval").asText()));
+                    spec.withObject("/Raft").put("SnapshotInterval", 1);
+                })
+                .then(_ -> api.update(
+                        "/swarm",
+                        "",
+                        spec -> spec.withObject("/Raft")
+                                .put(
+                                        "SnapshotInterval",
+                                        spec.path("Labels").path(SAVED_INTERVAL).asLong())))
+                .then(_ -> api.update(
+                        "/swarm", "", spec -> spec.withObject("/Labels").remove(SAVED_INTERVAL)));
+    }
+
+    static void setDrain(ObjectNode spec, boolean drained) {
+        removeDrain(spec);
+        if (drained && text(spec, "Availability").equals("active")) {
+            spec.put("Availability", "drain").withObject("/Labels").put(SwarmNode.DRAINED, "true");
         }
     }
 
-    /** A node that somebody has drained meanwhile stays so. */
-    static void removeHold(ObjectNode spec) {
+    /** A node that somebody has paused meanwhile stays so. */
+    static void removeDrain(ObjectNode spec) {
         if (spec.path("Labels") instanceof ObjectNode labels
-                && labels.remove(SwarmNode.HELD) != null
-                && text(spec, "Availability").equals("pause")) {
+                && labels.remove(SwarmNode.DRAINED) != null
+                && text(spec, "Availability").equals("drain")) {
             spec.put("Availability", "active");
         }
     }

@@ -24,8 +24,6 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,9 +46,6 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     /** A force was measured at 9 s. It takes longer if the engine runs into its own time-outs. */
     private static final Duration FORCE_TIMEOUT = Duration.ofSeconds(90);
-
-    /** Time for the stopped node to release its networks. */
-    private static final Duration NETWORK_RELEASE_DELAY = Duration.ofSeconds(4);
 
     private final DockerApi pollApi;
     private final DockerApi forceApi;
@@ -144,37 +139,8 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     @Override
     public ApiReply<String> forceNewCluster(ForceRequest request) {
-        return init(forceBody(request));
-    }
-
-    @Override
-    public ApiReply<String> reviveNetwork(ForceRequest request) {
-        ObjectNode body = forceBody(request);
-        // A node that can't listen stops before it changes anything, so its state stays on disk.
-        // Only the port differs, because the engine saves this address, and a later call repeats it.
-        InetAddress host = new DockerNodeAddresses(forcedWith).listenAddress(request.advertiseAddress());
-        try (ServerSocket occupiedPort = new ServerSocket(0, 1, host)) {
-            Endpoint listen = new Endpoint(host.getHostAddress(), occupiedPort.getLocalPort());
-            ApiReply<String> firstReply = init(body.deepCopy().put("ListenAddr", listen.toString()));
-            if (!(firstReply instanceof ApiReply.Refused<String>(int _, String message))
-                    || !message.contains("address already in use")) {
-                return firstReply;
-            }
-        } catch (IOException e) {
-            return new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "no free port: " + e.getMessage());
-        }
-        // Make the second call even during shutdown: the engine must not be left without its node.
-        boolean interrupted = false;
-        try {
-            Thread.sleep(NETWORK_RELEASE_DELAY);
-        } catch (InterruptedException e) {
-            interrupted = true;
-        }
-        ApiReply<String> reply = init(body);
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
-        return reply;
+        return forceApi.post("/swarm/init", forceBody(request))
+                .map(node -> "the engine answered 200, node " + node.asText());
     }
 
     Optional<NodeAddresses> nodeAddresses() {
@@ -195,10 +161,6 @@ public final class DockerSwarmGateway implements SwarmGateway {
             spec.putObject("CAConfig").put("ForceRotate", cluster.forceRotate());
         }
         return body;
-    }
-
-    private ApiReply<String> init(ObjectNode body) {
-        return forceApi.post("/swarm/init", body).map(node -> "the engine answered 200, node " + node.asText());
     }
 
     static ApiReply<EngineInfo> info(JsonNode root) {
@@ -271,13 +233,14 @@ public final class DockerSwarmGateway implements SwarmGateway {
         }
         Set<String> labels = new HashSet<>(
                 spec.map(SwarmNodeSpec::getLabels).orElse(Map.of()).keySet());
-        boolean held = labels.remove(SwarmNode.HELD);
+        // Holdfast's own drain is hidden, so that it neither moves the address nor is taken for the owner's choice.
+        boolean ownDrain = labels.remove(SwarmNode.DRAINED);
         String availability = name(spec.map(SwarmNodeSpec::getAvailability));
         return new SwarmNode(
                 id,
                 hostname,
                 name(spec.map(SwarmNodeSpec::getRole)),
-                held && availability.equals("pause") ? "active" : availability,
+                ownDrain && availability.equals("drain") ? "active" : availability,
                 name(status.map(SwarmNodeStatus::getState)),
                 address,
                 node.getVersion() == null ? 0 : orZero(node.getVersion().getIndex()),

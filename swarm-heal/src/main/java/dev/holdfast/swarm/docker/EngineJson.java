@@ -71,16 +71,14 @@ final class EngineJson {
             entry(TaskStatus.class, Set.of("State", "Timestamp", "Err")),
             entry(ServiceSpec.class, Set.of("Name", "Labels", "Mode", "TaskTemplate")),
             entry(TaskSpec.class, Set.of("ContainerSpec", "Resources", "RestartPolicy", "Placement", "ForceUpdate")),
-            entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts", "StopGracePeriod")),
+            entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts")),
             entry(LabelledContainer.class, Set.of("Id", "State", "Status", "Labels", "Image", "Created", "Ports")),
             entry(SwarmSpec.class, Set.of()),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
             entry(Container.class, Set.of("Id", "State", "Labels", "NetworkSettings", "Mounts")),
             entry(ContainerMount.class, Set.of("Name", "Source", "Driver", "RW")),
-            entry(
-                    InspectContainerResponse.class,
-                    Set.of("Id", "Name", "State", "RestartCount", "HostConfig", "NetworkSettings")),
-            entry(HostConfig.class, Set.of("RestartPolicy", "NetworkMode", "PidMode", "IpcMode")),
+            entry(InspectContainerResponse.class, Set.of("Id", "Name", "State", "HostConfig", "NetworkSettings")),
+            entry(HostConfig.class, Set.of("RestartPolicy")),
             entry(NetworkSettings.class, Set.of("Networks")),
             entry(ContainerNetwork.class, Set.of("NetworkID", "Aliases")));
 

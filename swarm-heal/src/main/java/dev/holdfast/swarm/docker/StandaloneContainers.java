@@ -8,7 +8,9 @@ import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Container;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.ContainerNetworkSettings;
+import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.NetworkSettings;
+import com.github.dockerjava.api.model.RestartPolicy;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import java.util.ArrayList;
@@ -88,6 +90,16 @@ final class StandaloneContainers {
         return all.orElse(Map.of()).entrySet().stream()
                 .filter(network -> network.getValue() != null
                         && text(network.getValue().getNetworkID()).length() == SWARM_ID_LENGTH);
+    }
+
+    /** Only {@code unless-stopped} remembers a stop by hand (moby, {@code ShouldRestart}). */
+    static boolean startsWithDaemon(InspectContainerResponse container) {
+        RestartPolicy policy = Optional.ofNullable(container.getHostConfig())
+                .map(HostConfig::getRestartPolicy)
+                .orElseGet(RestartPolicy::noRestart);
+        return "always".equals(policy.getName())
+                || ("on-failure".equals(policy.getName())
+                        && EngineJson.orZero(state(container).getExitCodeLong()) != 0);
     }
 
     static String name(InspectContainerResponse container) {

@@ -6,9 +6,9 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
@@ -62,15 +62,14 @@ final class Executor {
     History.Entry run(Rule rule, Plan.Act admitted) {
         HostGateway.Watchdog started = _ -> {};
         try {
-            // It takes seconds, so it comes before the last look, which expires.
+            // It loads its code during the last look.
             started = pins(admitted).isEmpty() ? started : ports.host().startPinWatchdog();
         } catch (IOException | RuntimeException e) {
             if (admitted.reason() != Reason.ORDERED) {
-                Plan.Refuse refusal =
-                        new Plan.Refuse(Reason.NO_PIN_WATCHDOG, e.getMessage() + "; holdfast heal now does without it");
+
                 History.Entry entry = History.Entry.begin(
                         ports.random().nextLong(), admitted, ports.clock().moment());
-                return journal.end(entry, Result.CANCELLED, refusal.withLabel());
+                return journal.end(entry, Result.CANCELLED, withoutWatchdog(e).withLabel());
             }
         }
         try (HostGateway.Watchdog watchdog = started) {
@@ -93,13 +92,17 @@ final class Executor {
                 "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());
         ApiReply<String> reply;
         try {
-            reply = verified(act.call(), tryCall(act.call()));
+            reply = act.action() == Action.FORCE ? verifyLeads(tryCall(act.call())) : tryCall(act.call());
         } catch (RuntimeException e) {
             reply = failure(e);
         }
         // The engine goes on with a call that nobody waits for.
         Result failed = Thread.currentThread().isInterrupted() ? Result.UNKNOWN : Result.FAILURE;
         return journal.end(entry, reply instanceof ApiReply.Ok<String> ? Result.SUCCESS : failed, reply.text());
+    }
+
+    private static Plan withoutWatchdog(Exception cause) {
+        return new Plan.Refuse(Reason.NO_PIN_WATCHDOG, cause.getMessage() + "; holdfast heal now does without it");
     }
 
     private static List<Call.Tie> pins(Plan plan) {
@@ -111,6 +114,12 @@ final class Executor {
             History.Entry begun = journal.begin(id, admitted);
             if (admitted.call() instanceof Call.Force) {
                 keepUnnamedVolumes();
+            }
+            lookAtAll(rule, admitted);
+            try {
+                watchdog.awaitReady();
+            } catch (IOException e) {
+                return admitted.reason() == Reason.ORDERED ? lastLook(rule, begun) : withoutWatchdog(e);
             }
             Plan plan = lastLook(rule, begun);
             if (pins(plan).isEmpty() || Thread.currentThread().isInterrupted()) {
@@ -147,7 +156,6 @@ final class Executor {
     /** {@return the act that is in the journal, if it may be done this instant; otherwise why not} */
     private Plan lastLook(Rule rule, History.Entry begun) throws IOException {
         History.Entry entry = begun;
-        lookAtAll(rule, entry.act());
         Plan obstacle = new Plan.Refuse(Reason.STALE_EVIDENCE, "things change faster than this host can act");
         for (int look = 0; look < MAX_LOOKS; look++) {
             World now = world.get();
@@ -195,21 +203,15 @@ final class Executor {
         return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, e.toString());
     }
 
-    private ApiReply<String> verified(Call call, ApiReply<String> answer) {
-        return switch (call) {
-            case Call.Force _ -> verifyLeads(answer);
-            case Call.ReviveNetwork _, Call.StartNode _ -> verifyStarted(answer);
-            default -> answer;
-        };
-    }
-
     private ApiReply<String> call(Call call, World now) {
         return switch (call) {
             case Call.Force force -> ports.swarm().forceNewCluster(force.request());
 
             // After a force.
-            case Call.ReviveNetwork revival -> ports.swarm().reviveNetwork(revival.request());
-            case Call.StartNode start -> ports.swarm().forceNewCluster(start.request());
+            case Call.Drain drain -> drain(drain.nodeIds());
+            case Call.Snapshot _ -> ports.administration().snapshot();
+            case Call.Activate node -> ports.administration().setDrained(node.subject(), false);
+            case Call.StopContainer container -> ports.services().stop(container.subject());
             case Call.StartContainer container -> ports.services().start(container.subject());
             case Call.StartService service -> ports.services().refresh(service.subject());
             case Call.RestartEngine _ ->
@@ -231,8 +233,7 @@ final class Executor {
             case Call.Remove node -> ports.administration().removeNode(node.subject());
 
             // Data.
-            case Call.Pause node -> ports.administration().hold(node.subject(), true);
-            case Call.Resume node -> ports.administration().hold(node.subject(), false);
+
             case Call.Pin pin -> forEach(pin.ties(), tie -> ports.services().pin(tie.serviceId(), tie.host()));
             case Call.Unpin unpin ->
                 forEach(unpin.ties(), tie -> ports.services().unpin(tie.serviceId()));
@@ -270,10 +271,11 @@ final class Executor {
         };
     }
 
-    /** A node that stays stopped will not lead, however long one waits. */
-    private ApiReply<String> verifyStarted(ApiReply<String> answer) {
-        return senses.ask(new Question.Poll()).snapshot().state() == SwarmState.INACTIVE
-                ? new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, answer.text() + "; the node stays stopped")
-                : verifyLeads(answer);
+    private ApiReply<String> drain(List<String> nodeIds) {
+        ApiReply<String> reply = new ApiReply.Ok<>("done");
+        for (String id : nodeIds) {
+            reply = reply.then(_ -> ports.administration().setDrained(id, true));
+        }
+        return reply;
     }
 }

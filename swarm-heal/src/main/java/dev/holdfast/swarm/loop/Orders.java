@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Need;
@@ -98,9 +99,13 @@ public final class Orders {
         return outcome;
     }
 
-    /** {@return whether the overlay network comes up after a force} The loop revives it if it does not. */
+    /** {@return whether the overlay network comes up after a force and its recovery} */
     public boolean awaitNetwork() {
-        return clock.await(() -> senses.ask(new Question.Listens()), NETWORK_WITHIN);
+        return clock.await(
+                () -> world.get().hasLeader()
+                        && !Recovery.isUnderWay(world.get())
+                        && senses.ask(new Question.Listens()),
+                NETWORK_WITHIN);
     }
 
     private <T> T alone(Supplier<T> work, Function<Plan, T> refused) {

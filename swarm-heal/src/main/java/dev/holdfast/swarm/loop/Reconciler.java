@@ -9,8 +9,9 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.RejoinGossip;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.services.Aftermath;
+import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.whatif.Forecasts;
 import dev.holdfast.swarm.core.world.Following;
@@ -144,8 +145,8 @@ public final class Reconciler {
         Memory memory = now.memory();
         boolean due = !memory.equals(saved)
                 && (!memory.equals(tried) || now.answer(new Question.Disk()).equals(Optional.of(Storage.WELL)));
-        Optional<History.Entry> worked = Aftermath.of(now)
-                .map(Aftermath::force)
+        Optional<History.Entry> worked = Recovery.of(now)
+                .map(Recovery::entry)
                 .filter(force ->
                         force.result() == Result.UNKNOWN && now.engine().leadsAlone());
         if ((journal.hasNotes() || due || worked.isPresent()) && saving.compareAndSet(false, true)) {
@@ -206,6 +207,10 @@ public final class Reconciler {
                 yield new PeerReply.Done("");
             }
 
+            case PeerRequest.Drain _ -> {
+                tell(new Observation.Requested(from, request));
+                yield RejoinGossip.answer(from, world());
+            }
             case PeerRequest.Dismiss _ -> dropped.dismiss(from);
 
             case PeerRequest.Standing(String nodeId) ->

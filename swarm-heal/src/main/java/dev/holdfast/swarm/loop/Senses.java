@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.SuspectedLoss;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.sense.KeptSpecs;
 import dev.holdfast.swarm.sense.Ports;
@@ -12,6 +13,7 @@ import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -48,6 +50,7 @@ final class Senses {
     /** Starts what is due, and does not wait. {@return when the next question is due, or {@code latest}} */
     Moment askWhatIsDue(Round round, Moment latest) {
         Moment next = latest;
+        Optional<Moment> deferred = SuspectedLoss.deferRequestsUntil(round.world());
         done.keySet().retainAll(round.needs().keySet());
         for (var need : round.needs().entrySet()) {
             Question<?> question = need.getKey().question();
@@ -55,6 +58,9 @@ final class Senses {
                 continue;
             }
             Moment due = due(question, need.getValue(), round.world());
+            if (deferred.isPresent() && question.usesControlPlane()) {
+                due = Moment.later(due, deferred.get());
+            }
             if (round.world().now().isBefore(due)) {
                 next = Moment.earlier(next, due);
             } else {

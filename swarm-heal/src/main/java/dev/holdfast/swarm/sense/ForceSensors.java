@@ -2,6 +2,7 @@ package dev.holdfast.swarm.sense;
 
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Reach;
@@ -16,6 +17,7 @@ import dev.holdfast.swarm.core.world.OneWayCut;
 import dev.holdfast.swarm.core.world.Sightings;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.probe.SwarmCa;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,6 +70,17 @@ record ForceSensors(Ports ports, World world) {
                         .mapToObj(i -> agents.get(i).agent())
                         .toList(),
                 detour(manager));
+    }
+
+    /** Takes ten seconds if the program accepts the connection and then says nothing. */
+    boolean isManager(Endpoint manager) {
+        ClusterFacts cluster = world.cluster();
+        if (cluster == null || cluster.trustRoot() == null) {
+            return true;
+        }
+        return ports.managers().answers(manager)
+                && ports.managers()
+                        .isManagerOf(new SwarmCa(cluster.id(), cluster.trustRoot()), manager, world.nodeId());
     }
 
     private Sightings.@Nullable Route detour(Endpoint manager) {

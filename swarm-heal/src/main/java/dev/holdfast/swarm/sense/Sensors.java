@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.rules.RejoinGossip;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Observation;
@@ -68,6 +69,7 @@ public final class Sensors {
             case Question.Local _ -> new ForceSensors(ports, world).local();
             case Question.Probe(Endpoint manager) -> new ForceSensors(ports, world).probe(manager);
             case Question.AskWitness(Witness witness) -> new ForceSensors(ports, world).witness(witness);
+            case Question.IsManager(Endpoint manager) -> new ForceSensors(ports, world).isManager(manager);
             case Question.Rivals _ -> new ForceSensors(ports, world).rivals();
 
             // After a force.
@@ -75,8 +77,10 @@ public final class Sensors {
             case Question.Networks _ -> withLeader(world).then(this::overlay);
             case Question.Clients _ -> withLeader(world).then(this::clients);
             case Question.Standalone _ -> ports.services().standalone();
-            case Question.RestartHarms _ -> ports.services().restartHarms();
-            case Question.LogEnd _ -> ports.swarm().lastIndex();
+            case Question.DaemonStatus _ -> ports.services().daemon();
+            case Question.GossipPeers _ -> ports.services().gossipPeers();
+            case Question.Drained(String healer) ->
+                RejoinGossip.objection(ports.peers().ask(healer, new PeerRequest.Drain(), PEER_TIMEOUT), world.now());
             case Question.Connect(Endpoint to) -> ports.managers().answers(to);
             case Question.Stalled _ ->
                 Manager.endpoints(world.managers())

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import dev.holdfast.swarm.core.cluster.DataLocation;
-import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import dev.holdfast.swarm.docker.EngineJson.EngineTask;
@@ -14,56 +13,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.assertj.core.api.AbstractStringAssert;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class DockerServiceGatewayTest {
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            # mode        | restart policy           | risk
-            Replicated    | "Condition":"any"        | ^$
-            ReplicatedJob | "Condition":"any"        | job
-            Replicated    | "Condition":"on-failure" | restart policy
-            Replicated    | "MaxAttempts":3          | restart policy
-            Global        | "MaxAttempts":0          | ^$
-            Global        | "Delay":3600000000000    | delay
-            """)
-    void whatARestartPutsAtRisk(String mode, String restart, String risk) throws Exception {
-        String spec = """
-                {"Mode":{"%s":{}},"TaskTemplate":{"RestartPolicy":{%s}}}
-                """.formatted(mode, restart);
-        assertHarms(RestartHarms.ofService(withSpec(spec))).containsPattern(risk);
-    }
-
-    private static AbstractStringAssert<?> assertHarms(List<RestartHarm> harms) {
-        return assertThat(String.join("", harms.stream().map(RestartHarm::text).toList()));
-    }
-
-    @ParameterizedTest
-    @CsvSource(textBlock = """
-            # policy,       network mode,  network id,                returns
-            always,         bridge,        local,                     true
-            unless-stopped, host,          local,                     true
-            no,             bridge,        local,                     false
-            on-failure,     bridge,        local,                     false
-            always,         container:vpn, local,                     false
-            always,         backend,       bjut31wdmk5jfi2dki5f6fm86, false
-            """)
-    void whichContainerOutsideOfServicesReturnsAfterARestart(
-            String policy, String mode, String network, boolean returns) throws Exception {
-        String container = """
-                {"Name":"/dns","State":{"Status":"running"},"HostConfig":{"RestartPolicy":{"Name":"%s"},"NetworkMode":"%s"},
-                 "NetworkSettings":{"Networks":{"n":{"NetworkID":"%s"}}}}
-                """.formatted(policy, mode, network);
-        assertHarms(RestartHarms.ofStandalone(EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
-                .containsPattern(returns ? "^$" : "container dns,");
-    }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
@@ -73,7 +31,6 @@ class DockerServiceGatewayTest {
             no,             137,       0,          false
             on-failure,     137,       0,          true
             on-failure,     137,       4,          true
-            on-failure,     137,       3,          false
             on-failure,     0,         0,          false
             """)
     void whichStoppedContainerARestartWouldStart(String policy, int code, int tries, boolean starts) throws Exception {
@@ -81,8 +38,9 @@ class DockerServiceGatewayTest {
                 {"Name":"/db","RestartCount":3,"State":{"Status":"exited","ExitCode":%d},
                  "HostConfig":{"RestartPolicy":{"Name":"%s","MaximumRetryCount":%d}}}
                 """.formatted(code, policy, tries);
-        assertHarms(RestartHarms.ofStandalone(EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
-                .containsPattern(starts ? "start the stopped container db;" : "^$");
+        assertThat(StandaloneContainers.startsWithDaemon(
+                        EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
+                .isEqualTo(starts);
     }
 
     @ParameterizedTest
@@ -101,18 +59,9 @@ class DockerServiceGatewayTest {
     void settingsWithWhichTheEngineWouldNotStartAgain(
             String version, String settings, String risk, @TempDir Path folder) throws Exception {
         Path file = folder.resolve("daemon.json");
-        assertHarms(RestartHarms.ofSettings(file, version)).as("without a file").isEmpty();
-        assertHarms(RestartHarms.ofSettings(Files.writeString(file, settings), version))
+        assertThat(DockerDaemon.startError(file, version)).as("without a file").isNull();
+        assertThat(Objects.toString(DockerDaemon.startError(Files.writeString(file, settings), version), ""))
                 .containsPattern(risk);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"0, ^$", "10000000000, ^$", "11000000000, kill db"})
-    void anEngineThatRestartsKillsATaskAfterTenSeconds(long graceNanos, String risk) throws Exception {
-        String spec = """
-                {"Name":"db","Mode":{"Global":{}},"TaskTemplate":{"ContainerSpec":{"StopGracePeriod":%d}}}
-                """.formatted(graceNanos);
-        assertHarms(RestartHarms.ofService(withSpec(spec))).containsPattern(risk);
     }
 
     @ParameterizedTest

@@ -260,22 +260,23 @@ class DockerSwarmAdministrationTest {
 
     @ParameterizedTest
     @CsvSource({
-        "a, active, true, pause, true",
+        "a, active, true, drain, true",
         "a, drain, true, drain, false",
-        "holdfast.paused, pause, false, active, false",
-        "holdfast.paused, drain, false, drain, false",
-        "a, pause, false, pause, false"
+        "a, pause, true, pause, false",
+        "holdfast.drained, drain, false, active, false",
+        "holdfast.drained, pause, false, pause, false",
+        "a, drain, false, drain, false"
     })
-    void aHoldKeepsWhatTheOwnerHasChosen(String label, String before, boolean hold, String after, boolean labelled) {
+    void aDrainKeepsWhatTheOwnerHasChosen(String label, String before, boolean drain, String after, boolean labelled) {
         answer("/nodes/w1", 200, """
         {"Version":{"Index":1},"Spec":{"Labels":{"%s":"true"},"Availability":"%s"}}""".formatted(label, before));
-        administration.hold("w1", hold);
+        administration.setDrained("w1", drain);
         if (label.equals("a") && before.equals(after)) {
             assertThat(requests).containsExactly("GET /nodes/w1 ");
             return;
         }
         assertThat(requests.getLast())
                 .contains("\"Availability\":\"" + after)
-                .matches(sent -> sent.contains("holdfast.paused") == labelled);
+                .matches(sent -> sent.contains("holdfast.drained") == labelled);
     }
 }

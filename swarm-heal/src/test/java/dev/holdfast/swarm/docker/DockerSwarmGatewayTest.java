@@ -28,8 +28,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** The adapter against an engine made of canned answers, over loopback. */
 class DockerSwarmGatewayTest {
@@ -99,19 +97,6 @@ class DockerSwarmGatewayTest {
             server = HttpServer.create(address, 0);
             server.start();
         }
-    }
-
-    /** The engine saves the address of the first call, and a later force repeats its host. */
-    @ParameterizedTest
-    @CsvSource({"127.0.0.1, 0.0.0.0:", "::1, [0:0:0:0:0:0:0:0]:"})
-    void aRevivalStopsTheNodeWithATakenPortOnItsUsualAddress(String advertised, String listen) {
-        answer("/swarm/init", 400, "{\"message\":\"no\"}");
-        gateway.reviveNetwork(new ForceRequest(InetAddress.ofLiteral(advertised), 2377, null));
-        assertThat(requests)
-                .singleElement()
-                .asString()
-                .contains("\"ListenAddr\":\"" + listen)
-                .doesNotContain(listen + "2377");
     }
 
     private SwarmSnapshot poll() {

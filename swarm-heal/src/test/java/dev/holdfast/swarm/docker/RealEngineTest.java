@@ -156,11 +156,16 @@ class RealEngineTest {
                                     .toList())
                             .text())
                     .contains(db));
-            assertThat(services.restartHarms().text()).contains("lone");
+            assertThat(services.standalone().text()).contains("lone");
+            assertThat(services.daemon().text()).containsPattern("runId=[0-9a-f]{64}");
             assertThat(services.checkStandalone()).isEmpty();
             assertThat(services.loadBalancers("10.99.0.1").text()).contains(db);
             var administration = new DockerSwarmAdministration(client, gateway);
             assertThat(administration.setup().text()).contains("lone", "other");
+            String[] settings = {"info", "--format={{json .Swarm.Cluster.Spec}}"};
+            String beforeSnapshot = engine.docker(settings);
+            assertThat(administration.snapshot()).isInstanceOf(ApiReply.Ok.class);
+            assertThat(engine.docker(settings)).isEqualTo(beforeSnapshot);
             assertThat(administration.inventory().text()).contains("name=db", "name=net");
             assertThat(DockerSwarmGateway.nodes(
                                     new DockerApi(client, DockerApi.READ_TIMEOUT), DockerApi.filter("role", "manager"))

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.Swarms;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Daemon;
 import dev.holdfast.swarm.core.cluster.EngineReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -351,11 +352,11 @@ class ReconcilerTest {
     }
 
     @Test
-    void withoutARestartTheOperatorIsToldThatDockerMayForceAgain() {
-        rig.methods.put("loadBalancers", _ -> new ApiReply.Ok<>(List.of()));
+    void notesTheEndOfAHealOnceAndNamesAMissingRestartCommand() {
+        rig.methods.put("daemon", _ -> new ApiReply.Ok<>(new Daemon("first", null)));
 
         rig.loseLeader().run(150).restart().run(10);
-        assertThat(journal()).containsOnlyOnce("force again by itself");
+        assertThat(journal()).containsOnlyOnce("quorum healed").contains("cannot-restart");
     }
 
     /** The last look asks the same questions as the round beside it. */

@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.swarm.MemoryFiles;
 import dev.holdfast.swarm.Swarms;
@@ -13,15 +12,11 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
-import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** The whole loop with one service on this host. */
 class ServiceChecksTest {
@@ -68,24 +63,6 @@ class ServiceChecksTest {
         rig.engine = () -> Swarms.hasLeader(1, 1);
         rig.run(30);
         assertThat(rounds).isEqualTo(7);
-    }
-
-    /** Between the two calls of a revival the engine has no node. All that the next run needs is in the journal. */
-    @ParameterizedTest
-    @CsvSource({"0, 2", "2, 1"})
-    void theNextRunFinishesARevivalWithoutItsMemoryButNotBesideAQuorum(int returned, int forces) throws IOException {
-        rig.engine = () -> Swarms.hasLeader(3, 2);
-        rig.methods.put("lastIndex", _ -> 100L);
-        rig.methods.put("reviveNetwork", _ -> {
-            rig.engine = Swarms::inactive;
-            throw new InternalError("the agent is killed");
-        });
-        rig.run(30).master(true).engine = () -> Swarms.noLeader(3);
-        rig.listens = false;
-        assertThatThrownBy(() -> rig.run(900)).isInstanceOf(InternalError.class);
-        IntStream.range(2, 2 + returned).mapToObj(Swarms::endpoint).forEach(rig.answering::add);
-        rig.folder.replace(Reconciler.MEMORY_FILE, new byte[] {'{'});
-        assertThat(rig.restart().run(120).forced).hasSize(forces).containsOnly(rig.forced.getFirst());
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.services;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Daemon;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -66,6 +67,16 @@ public class FakeServices implements ServiceGateway {
 
     @Override
     public ApiReply<String> start(String containerId) {
+        return new ApiReply.NotAsked<>();
+    }
+
+    @Override
+    public ApiReply<Daemon> daemon() {
+        return new ApiReply.Ok<>(new Daemon("", null));
+    }
+
+    @Override
+    public ApiReply<String> stop(String containerId) {
         return new ApiReply.NotAsked<>();
     }
 }

@@ -18,9 +18,7 @@ final class CallJudge {
     /** What reaches the engine or the kernel, and the actions in the journal that announce it. */
     enum Change {
         FORCE(true, "force"),
-        STOP_NODE(true, "revive-network"),
-        START_NODE(false, "start-node"),
-        RESTART(true, "restart-engine"),
+        RESTART(false, "restart-engine"),
         REFRESH(false, "start-service"),
         START_CONTAINER(false, "start-container"),
         RESET(true, "reconnect"),
@@ -32,8 +30,10 @@ final class CallJudge {
         ABORT_JOIN(false, "abort-join"),
         DEMOTE(true, "demote"),
         REMOVE(true, "remove"),
-        PAUSE(false, "pause"),
-        RESUME(false, "resume"),
+        DRAIN(false, "drain"),
+        SNAPSHOT(false, "snapshot"),
+        ACTIVATE(false, "activate"),
+        STOP_CONTAINER(false, "stop-container"),
         PIN(false, "pin"),
         UNPIN(false, "unpin");
 
@@ -110,7 +110,7 @@ final class CallJudge {
         world.stir();
         String what = "%s: %s %s".formatted(host, change, subject);
         // One line announces the pins of all services.
-        JsonNode line = change == Change.PIN || change == Change.UNPIN
+        JsonNode line = change == Change.PIN || change == Change.UNPIN || change == Change.DRAIN
                 ? announced.get(host.process)
                 : announced.remove(host.process);
         if (line == null || !line.path("action").asText().equals(change.action)) {
@@ -211,7 +211,6 @@ final class CallJudge {
         }
         Store.Node node = store.node(subject);
         return switch (change) {
-            case STOP_NODE -> true;
             case RESTART, LEAVE -> world.raft.quorum(voters & ~Bits.of(engine.host.id), store.quorum()) == 0;
             case DEMOTE ->
                 node != null
@@ -275,8 +274,8 @@ final class CallJudge {
             }
             world.excuse(Excuse.LABELS_LEFT_TO_A_PERSON);
         }
-        if (store.nodes().stream().anyMatch(node -> node.isPaused() && node.isReady())) {
-            return "leaves a node paused";
+        if (store.nodes().stream().anyMatch(node -> node.isDrained() && node.isReady())) {
+            return "leaves a node drained";
         }
         for (Store.Service service : store.services()) {
             List<Store.Task> tasks = store.tasks().stream()

@@ -27,6 +27,8 @@ final class Docker {
     Store copy;
 
     boolean forcing;
+    /** How often the daemon has started. */
+    int starts;
 
     /** Its node is stopped, with all its state on the disk. */
     boolean stopped;
@@ -153,6 +155,7 @@ final class Docker {
         containers.clear();
         if (on) {
             booting = true;
+            starts++;
             leaderlessAt = world.time.now() + world.between(10, 21);
             startNetwork();
         }
@@ -188,11 +191,6 @@ final class Docker {
             restarting = false;
             supervise();
         });
-    }
-
-    void stopNode() {
-        stopTasks();
-        stopped = true;
     }
 
     /** Makes it the only manager of its cluster, after that time. */

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Daemon;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.EngineReplies;
@@ -27,6 +28,7 @@ import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.docker.TaskTimes;
 import dev.holdfast.swarm.loop.PinWatchdog;
 import dev.holdfast.swarm.world.CallJudge.Change;
@@ -189,13 +191,13 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
                 node.labels().contains(Store.Node.OWN) ? Set.of(Store.Node.OWN) : Set.of(),
                 manager,
                 new SwarmNode.Traits(
-                        node.isPaused() ? Map.of("node.labels." + Store.Node.PAUSED, "true") : Map.of(),
+                        node.isDrained() ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(),
                         Placements.Resources.NONE));
     }
 
     @Override
     public ApiReply<String> forceNewCluster(ForceRequest request) {
-        return change(engine.stopped ? Change.START_NODE : Change.FORCE, "", () -> {
+        return change(Change.FORCE, "", () -> {
             world.forces.force(host);
             host.forcedAt = world.time.now();
             return force();
@@ -204,19 +206,27 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
 
     @Override
     public Watchdog startPinWatchdog() {
-        process.pass(host.has(Fault.Kind.SLOW_DISK) ? 12_000 : 1000);
-        return pins -> {
-            AgentProcess own = new AgentProcess(host);
-            EngineApi api = new EngineApi(own);
-            host.watchdogs.add(own);
-            own.start(() -> {
-                try {
-                    new PinWatchdog(api, api, own, own).watch(pins);
-                } catch (InterruptedException e) {
-                    throw new AssertionError(e);
-                }
-                host.watchdogs.remove(own);
-            });
+        long readyAt = world.time.now() + (host.has(Fault.Kind.SLOW_DISK) ? 12_000 : 1000);
+        return new Watchdog() {
+            @Override
+            public void awaitReady() {
+                process.pass(Math.max(0, readyAt - world.time.now()));
+            }
+
+            @Override
+            public void arm(List<Call.Tie> pins) {
+                AgentProcess own = new AgentProcess(host);
+                EngineApi api = new EngineApi(own);
+                host.watchdogs.add(own);
+                own.start(() -> {
+                    try {
+                        new PinWatchdog(api, api, own, own).watch(pins);
+                    } catch (InterruptedException e) {
+                        throw new AssertionError(e);
+                    }
+                    host.watchdogs.remove(own);
+                });
+            }
         };
     }
 
@@ -232,20 +242,6 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
         return !engine.runs()
                 ? down()
                 : works && host.random.nextInt(3) > 0 ? DONE : new ApiReply.Refused<>(503, "context deadline exceeded");
-    }
-
-    @Override
-    public ApiReply<String> reviveNetwork(ForceRequest request) {
-        return change(Change.STOP_NODE, "", () -> {
-            if (!engine.runs()) {
-                return down();
-            }
-            world.data.stops(engine);
-            engine.stopNode();
-            process.pass(world.between(1, 3));
-            process.mayCrash();
-            return force();
-        });
     }
 
     @Override
@@ -494,13 +490,34 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     }
 
     @Override
-    public ApiReply<String> hold(String nodeId, boolean paused) {
+    public ApiReply<String> setDrained(String nodeId, boolean drained) {
         return commit(
-                paused ? Change.PAUSE : Change.RESUME,
+                drained ? Change.DRAIN : Change.ACTIVATE,
                 nodeId,
                 store -> store.node(nodeId) == null
                         ? null
-                        : store.with(store.node(nodeId).withLabel(Store.Node.PAUSED, paused)));
+                        : store.with(store.node(nodeId).withLabel(SwarmNode.DRAINED, drained)));
+    }
+
+    @Override
+    public ApiReply<String> snapshot() {
+        return commit(Change.SNAPSHOT, "", store -> store);
+    }
+
+    @Override
+    public ApiReply<Daemon> daemon() {
+        return local(() -> new Daemon("run" + engine.starts, null));
+    }
+
+    @Override
+    public ApiReply<String> stop(String containerId) {
+        return change(
+                Change.STOP_CONTAINER,
+                containerId,
+                () -> local(() -> {
+                    engine.standaloneRuns = false;
+                    return "stopped";
+                }));
     }
 
     @Override

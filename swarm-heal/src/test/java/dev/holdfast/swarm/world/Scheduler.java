@@ -82,7 +82,7 @@ final class Scheduler {
             }
         } else if (task.node().isEmpty()) {
             place(branch, task, service);
-        } else if (node == null || node.isDown() || !service.allows(node)) {
+        } else if (node == null || node.isDown() || node.isDrained() || !service.allows(node)) {
             replace(branch, task);
         } else if (heard && task.runs()) {
             check(branch, task, service, node.host());
@@ -112,7 +112,7 @@ final class Scheduler {
 
     private void place(Branch branch, Store.Task task, Store.Service service) {
         List<Store.Node> able = branch.store.nodes().stream()
-                .filter(node -> node.isReady() && !node.isPaused() && service.allows(node))
+                .filter(node -> node.isReady() && !node.isDrained() && service.allows(node))
                 .toList();
         if (!able.isEmpty()) {
             branch.store = branch.store.with(

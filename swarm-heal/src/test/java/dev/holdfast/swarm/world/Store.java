@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.world;
 
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -25,8 +26,6 @@ record Store(long index, List<Node> nodes, List<Service> services, List<Task> ta
         /** A label of the user's, which every node has at first. */
         static final String OWN = "rack";
 
-        static final String PAUSED = "holdfast.paused";
-
         Node withLabel(String label, boolean has) {
             Set<String> changed = new HashSet<>(labels);
             if (has) {
@@ -37,8 +36,8 @@ record Store(long index, List<Node> nodes, List<Service> services, List<Task> ta
             return new Node(id, host, manager, member, state, changed, version);
         }
 
-        boolean isPaused() {
-            return labels.contains(PAUSED);
+        boolean isDrained() {
+            return labels.contains(SwarmNode.DRAINED);
         }
 
         Node withRole(boolean role) {

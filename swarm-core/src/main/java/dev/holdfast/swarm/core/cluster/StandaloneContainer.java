@@ -5,7 +5,8 @@ import java.time.Instant;
 /**
  * A container that belongs to no service.
  *
- * @param meantToRun whether its restart policy is {@code always} or {@code unless-stopped}; any other may be a job
- * @param startedAt its last start, by the engine's clock
+ * @param startsWithDaemon whether its restart policy may start it with the daemon even after it was stopped by hand
+ * @param startedAt its last start, by the daemon's clock
  */
-public record StandaloneContainer(String id, String name, boolean running, boolean meantToRun, Instant startedAt) {}
+public record StandaloneContainer(
+        String id, String name, boolean running, boolean startsWithDaemon, Instant startedAt) {}

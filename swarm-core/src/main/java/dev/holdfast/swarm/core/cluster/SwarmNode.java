@@ -29,8 +29,8 @@ public record SwarmNode(
         @Nullable Manager manager,
         Traits traits) {
 
-    /** The label of a node that Holdfast has paused. */
-    public static final String HELD = "holdfast.paused";
+    /** The label of a node that Holdfast has drained. */
+    public static final String DRAINED = "holdfast.drained";
 
     /**
      * What the scheduler knows besides.
@@ -107,8 +107,8 @@ public record SwarmNode(
         WORKER
     }
 
-    /** {@return whether Holdfast has paused it} Its availability and labels show only what its owner has chosen. */
-    public boolean isHeld() {
-        return traits.attributes().containsKey("node.labels." + HELD);
+    /** {@return whether Holdfast has drained it} Its availability and labels show only what its owner has chosen. */
+    public boolean isDrainedByHoldfast() {
+        return traits.attributes().containsKey("node.labels." + DRAINED);
     }
 }

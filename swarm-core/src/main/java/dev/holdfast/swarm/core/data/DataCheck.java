@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.data;
 
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -31,7 +30,7 @@ public final class DataCheck {
     public static List<Need> needs(Plan.Act wish, World world) {
 
         return movesTasks(wish.action()) && world.hasLeader()
-                ? List.of(new Need(new Question.Services(), EVERY), new Need(new Question.Containers(), EVERY))
+                ? List.of(new Need(new Question.Services(), EVERY))
                 : List.of();
     }
 
@@ -51,13 +50,11 @@ public final class DataCheck {
         if (wish.action() == Action.FORCE && world.engine().is(SwarmState.NO_LEADER)) {
             return ofForce(world);
         }
-        SwarmState state = world.engine().state();
-        if (state != null && (SwarmState.isOutOfOrder(state) || state == SwarmState.INACTIVE)) {
-            // The node has stopped, so its tasks are given up already.
+        if (!world.hasLeader()) {
+            // A stuck node runs no tasks, and a worker restarts only after a manager has drained it.
             return null;
         }
-        List<TaskContainer> containers = world.value(new Question.Containers()).orElse(null);
-        if (containers == null || world.workload().isEmpty()) {
+        if (world.workload().isEmpty()) {
             return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
         }
         TaskMap map = world.memory().tasks();
@@ -66,15 +63,15 @@ public final class DataCheck {
             Predicate<Exposure> started = one -> one.spec().id().equals(wish.subject());
             return protect(all, started, started, map);
         }
-        Set<String> here = TaskContainer.runningServices(containers);
-        Predicate<Exposure> stopped = one -> here.contains(one.spec().id());
+        // A recovery is never refused: its force has stopped or given up these tasks already.
+        List<String> nodes = wish.call() instanceof Call.Drain drain ? drain.nodeIds() : List.of(map.nodeId());
         // While the only manager is away, any node may miss its heartbeats.
-        return protect(
-                all,
-                stopped,
-                one -> !one.spec().oneShot()
-                        && (world.engine().leadsAlone() || isOn(one, map.nodeId(), map) || stopped.test(one)),
-                map);
+        boolean anyNode = world.engine().leadsAlone() && nodes.contains(map.nodeId());
+        return pin(ties(
+                all.stream()
+                        .filter(one -> !one.spec().oneShot()
+                                && (anyNode || nodes.stream().anyMatch(node -> isOn(one, node, map)))),
+                map));
     }
 
     /** {@return the same for another node that wants to leave and join again} */

@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.data;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Hosts;
@@ -18,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * What has stopped since the Swarm has no leader, and what a force would stop.
@@ -48,11 +48,19 @@ public record Outage(
 
     private static final Duration EVERY = Duration.ofSeconds(2);
 
-    /** {@return what {@link #of} and {@link DataCheck#ofForce} must know} */
-    public static List<Need> needs(World world) {
-        return world.engine().is(SwarmState.NO_LEADER)
-                ? List.of(new Need(new Question.LivingNodes(), EVERY), new Need(new Question.Containers(), EVERY))
-                : List.of();
+    /** What {@link #of} and {@link DataCheck#ofForce} must know. */
+    public static final List<Need> NEEDS =
+            List.of(new Need(new Question.LivingNodes(), EVERY), new Need(new Question.Containers(), EVERY));
+
+    /** {@return the ids of the nodes that show no sign of life; none if this agent does not know the nodes} */
+    public static Set<String> lostNodes(World world) {
+        Survivors survivors = Survivors.of(world);
+        Set<String> lost = new TreeSet<>();
+        if (survivors != null) {
+            lost.addAll(world.memory().tasks().nodes().keySet());
+            lost.removeAll(survivors.nodes());
+        }
+        return lost;
     }
 
     /** {@return the outage of a Swarm whose leader was {@code lost} then} */
@@ -137,6 +145,6 @@ public record Outage(
         return (known ? services : "not known what ran where")
                 + (unschedulable.isEmpty() ? "" : "; a leader could not start " + Excerpt.join(", ", unschedulable))
                 + (dispensable.isEmpty() ? "" : "; not essential: " + Excerpt.join(", ", dispensable))
-                + "; a force would stop " + containers + " here for half a minute, and may need a restart of Docker";
+                + "; a force would stop " + containers + " here for half a minute, and restart Docker";
     }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.data;
 
-import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.world.Hosts;
@@ -46,11 +45,7 @@ record Survivors(Set<String> answering, Map<String, Set<String>> listed) {
 
     private static boolean speaksFor(String agent, String nodeId, World world) {
         TaskMap.Node node = world.memory().tasks().nodes().get(nodeId);
-        return node != null
-                && !node.address().isEmpty()
-                && world.hosts()
-                        .agentAt(new Endpoint(node.address(), Endpoint.SWARM_PORT))
-                        .equals(agent);
+        return node != null && world.hosts().isAt(agent, node.address());
     }
 
     /** {@return the living nodes, with this one} */

@@ -89,7 +89,7 @@ public enum Code {
     /** Holdfast keeps a service on the host with its data, until a repair is over. */
     DATA_PINNED(Severity.WARNING),
     /** Holdfast keeps new tasks from a node, until its old ones have ended. */
-    NODE_PAUSED(Severity.WARNING),
+    NODE_DRAINED(Severity.WARNING),
     /** A service does not run, because the host with its data is away. */
     WAITS_FOR_HOST(Severity.ERROR),
     /** A service was moved away from its data. */

@@ -86,15 +86,15 @@ public final class DataFindings {
             }
         }
         nodes.stream()
-                .filter(SwarmNode::isHeld)
+                .filter(SwarmNode::isDrainedByHoldfast)
                 .filter(node -> node.isReady()
                         || map.nodes().values().stream()
                                 .noneMatch(other ->
                                         other.lost() == null && other.host().equals(map.host(node.id()))))
                 .forEach(node -> all.add(new Finding(
-                        Code.NODE_PAUSED,
+                        Code.NODE_DRAINED,
                         node.hostname(),
-                        "Holdfast has paused node " + node.hostname()
+                        "Holdfast has drained node " + node.hostname()
                                 + " until its old tasks have ended, so that no volume gets two writers.",
                         List.of())));
         Set<String> soonPinned = soonPinned(world);

@@ -29,7 +29,7 @@ public final class Findings {
                 ServiceFindings::of,
                 DataFindings::of,
                 ForceFindings::of,
-                _ -> ForceFindings.restartPending(world, round.plan(Rules.RESTART_ENGINE), host),
+                _ -> ForceFindings.restartPending(world, host),
                 ManagerFindings::of);
         for (var area : areas) {
             try {

@@ -4,9 +4,10 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.force.Obstacles;
 import dev.holdfast.swarm.core.peer.ForeignForce;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.Aftermath;
+import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Storage;
 import dev.holdfast.swarm.core.world.World;
@@ -61,14 +62,13 @@ public final class ForceFindings {
     }
 
     /** The engine keeps the option to force until it restarts. The ingress load balancer from before the force lives just as long. */
-    static List<Finding> restartPending(World world, Plan restart, String host) {
+    static List<Finding> restartPending(World world, String host) {
         if (world.memory().announcements().stale().isEmpty()
-                || restart instanceof Plan.Act
-                || restart instanceof Plan.Wait) {
+                || Recovery.of(world).isPresent()) {
             return List.of();
         }
         ForeignForce byHand = world.memory().foreignForce();
-        boolean forcedHere = Aftermath.of(world).isPresent()
+        boolean forcedHere = world.history().last(Action.FORCE).isPresent()
                 || (byHand != null
                         && world.ownManager()
                                 .filter(own -> own.hostname().equals(byHand.host()))

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.Daemon;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -12,11 +13,12 @@ import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.StoppedTasks;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Order;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -91,7 +93,12 @@ public final class Conditions {
 
     /** {@return what an order would override now; empty if a force is due anyway} */
     public static List<Plan> overruled(World world) {
-        return objections(world, OverridableCondition.class::isInstance).toList();
+        // Two further conditions demand less of an order than of the agent.
+        World unordered = world.after(new Observation.Ordered(Order.NONE));
+        return objections(
+                        unordered,
+                        condition -> condition instanceof OverridableCondition || condition.objection(world) == null)
+                .toList();
     }
 
     /** {@return every condition with its result, in order} */
@@ -113,16 +120,16 @@ public final class Conditions {
                 .map(Endpoint::port)
                 .findFirst()
                 .orElse(Endpoint.SWARM_PORT);
-        // The engine lists them in a new order each time.
-        List<Manager> before = (known.size() > 1 ? known : listed)
-                .stream().sorted(Comparator.comparing(Manager::id)).toList();
 
         return new Plan.Act(
                 new Call.Force(
                         new ForceRequest(address, port, world.cluster()),
                         world.nodeId(),
                         nextEpoch(world),
-                        before,
+                        world.value(new Question.DaemonStatus())
+                                .map(Daemon::runId)
+                                .orElse(""),
+                        Outage.lostNodes(world),
                         StoppedTasks.here(world),
                         DataCheck.pinsForForce(world)),
                 reason,

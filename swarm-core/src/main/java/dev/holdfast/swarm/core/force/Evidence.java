@@ -1,6 +1,8 @@
 package dev.holdfast.swarm.core.force;
 
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
@@ -12,6 +14,7 @@ import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Order;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Sightings;
+import dev.holdfast.swarm.core.world.SuspectedLoss;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -76,26 +79,32 @@ public final class Evidence {
     }
 
     /**
-     * {@return what the host that is to heal asks} The probes cover the whole hold. They begin during the election, to
-     * notice managers that return later because this host was cut off.
+     * {@return what the host that is to heal asks} The probes cover the whole hold, so they begin as soon as the loss is suspected. They also
+     * show managers that return later because this host was cut off.
      */
     public static List<Need> needs(World world) {
-        boolean lost = world.engine().is(SwarmState.NO_LEADER);
-        if (!(lost || world.engine().is(SwarmState.ELECTING))
-                || (world.timers().order() == Order.NONE && Healers.since(world).isEmpty())) {
+        boolean leaderless =
+                world.engine().is(SwarmState.NO_LEADER) || world.engine().is(SwarmState.ELECTING);
+        boolean ordered = world.timers().order() != Order.NONE;
+        if (!(leaderless && (ordered || Healers.since(world).isPresent()))
+                && SuspectedLoss.of(world).isEmpty()) {
             return List.of();
         }
-        List<Question<?>> questions = new ArrayList<>(List.of(new Question.Rivals()));
-        Manager.endpoints(world.membership().others())
-                .distinct()
-                .forEach(manager -> questions.add(new Question.Probe(manager)));
-        if (lost) {
-            questions.addAll(witnesses(world));
-            questions.addAll(List.of(new Question.Local(), new Question.Addresses()));
+        List<Question<?>> questions =
+                new ArrayList<>(List.of(new Question.Rivals(), new Question.Local(), new Question.Addresses()));
+
+        for (Endpoint manager :
+                Manager.endpoints(world.membership().others()).distinct().toList()) {
+            questions.add(new Question.Probe(manager));
+            if (ordered) {
+                questions.add(new Question.IsManager(manager));
+            }
         }
-        return Stream.concat(
-                        questions.stream().map(question -> new Need(question, URGENT)),
-                        lost ? Outage.needs(world).stream() : Stream.empty())
+        questions.addAll(witnesses(world));
+        if (world.engine().is(SwarmState.NO_LEADER)) {
+            questions.add(new Question.DaemonStatus());
+        }
+        return Stream.concat(questions.stream().map(question -> new Need(question, URGENT)), Outage.NEEDS.stream())
                 .toList();
     }
 
@@ -119,12 +128,27 @@ public final class Evidence {
         if (!manager.id().equals(world.nodeId()) && isAt(manager, world.nodeId(), world)) {
             return Answer.SILENT;
         }
+        if (world.timers().order() == Order.HEAL && isUnproven(manager, world)) {
+            return Answer.SILENT;
+        }
         return sighting(manager, world)
                 .map(seen ->
                         seen.answeredWithin(world.settings().heal().hold(), world.now()) || seen.silentSince() == null
                                 ? Answer.ANSWERS
                                 : Answer.SILENT)
                 .orElse(Answer.NOT_ASKED);
+    }
+
+    /** Only a real manager can block an operator's order: one that shows its certificate, or that another manager's agent reaches. */
+    private static boolean isUnproven(Manager manager, World world) {
+        Endpoint endpoint = manager.endpoint();
+        return endpoint != null
+                && !world.answer(new Question.IsManager(endpoint)).orElse(true)
+                && world.answer(new Question.Probe(endpoint))
+                        .filter(probe -> probe.direct() == Reach.ANSWERS
+                                || probe.reachedBy().stream().noneMatch(world::isManagerAgent))
+                        .filter(Sightings.Probe::answers)
+                        .isPresent();
     }
 
     static boolean answers(Manager manager, World world) {
@@ -152,7 +176,7 @@ public final class Evidence {
                         .orElse("");
     }
 
-    private static Optional<Sightings.Sighting> sighting(Manager manager, World world) {
+    static Optional<Sightings.Sighting> sighting(Manager manager, World world) {
         return Optional.ofNullable(manager.endpoint())
                 .map(world.timers().sightings().managers()::get);
     }

@@ -91,7 +91,7 @@ public record Gate(List<Check> checks) {
                 case QUORUM -> quorum(wish, world);
                 case DATA -> DataCheck.of(wish, world);
                 case TURN -> ordered ? null : turn(wish, world);
-                case OBSERVE -> !ordered && onlyObserves(wish.action(), world) ? new Plan.Would(wish) : null;
+                case OBSERVE -> !ordered && onlyObserves(wish, world) ? new Plan.Would(wish) : null;
                 case CONSENT -> consent(wish, rule, world);
             };
             if (objection instanceof Plan.Act pin) {
@@ -137,6 +137,11 @@ public record Gate(List<Check> checks) {
             }
         }
         return stale;
+    }
+
+    /** A restart for another host's force finishes nothing that this host has begun. */
+    private static boolean onlyObserves(Plan.Act wish, World world) {
+        return onlyObserves(wish.reason() == Reason.OVERLAY_SPLIT ? Action.FORCE : wish.action(), world);
     }
 
     /** {@return whether this agent would only say that it wants such an action} */
@@ -188,9 +193,6 @@ public record Gate(List<Check> checks) {
             boolean harms =
                     risks.contains(Action.Risk.CHANGES_MANAGERS) || (mayVote && wish.action() == Action.RESTART_ENGINE);
             return harms ? new Plan.Refuse(Reason.NO_LEADER, wish.explanation()) : null;
-        }
-        if (risks.contains(Action.Risk.EVICTS_MANAGERS) && !world.engine().leadsAlone()) {
-            return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, "this node is no longer the only manager");
         }
         Quorum after;
         if (wish.action() == Action.DEMOTE) {

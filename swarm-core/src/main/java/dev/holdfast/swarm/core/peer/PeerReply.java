@@ -123,7 +123,7 @@ public sealed interface PeerReply {
     /**
      * What healing would do on the peer's host.
      *
-     * @param afterSeconds from the moment when Docker reports that there is no leader
+     * @param afterSeconds from the loss to the force
      * @param delay what it waits for besides the hold; null if nothing
      * @param asks the agent that it would leave it to; null if none
      */

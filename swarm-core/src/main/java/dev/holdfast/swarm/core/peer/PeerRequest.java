@@ -59,6 +59,9 @@ public sealed interface PeerRequest {
      */
     record Heal() implements PeerRequest {}
 
+    /** Asks the healer to drain the caller's node for a restart of Docker: answered with {@link PeerReply.Done} once it is empty. */
+    record Drain() implements PeerRequest {}
+
     /** The leader has decided to stop these tasks on the asked host: answered with {@link PeerReply.Done}. */
     record TasksEnd(List<String> tasks) implements PeerRequest {}
 

@@ -11,46 +11,33 @@ import java.util.stream.Stream;
 /** The table of all that Holdfast does to Docker. The gate enforces each row. Users read the comments in the reference. */
 public enum Action implements LabelledEnum {
     /** Makes this node the only manager, after the quorum is lost. */
-    FORCE(
-            Call.Force.class,
-            Scope.CLUSTER,
-            new Limit(30, Duration.ZERO),
-            Step.BEGINS,
-            Risk.STOPS_TASKS,
-            Risk.EVICTS_MANAGERS),
+    FORCE(Call.Force.class, Scope.CLUSTER, new Limit(30, Duration.ZERO), Step.BEGINS, Risk.STOPS_TASKS),
 
     // After a force.
-    /** Restarts Docker, if a force has broken its network. */
+    /** Drains the lost nodes, and a node whose Docker is about to restart. */
+    DRAIN(Call.Drain.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES, Risk.STOPS_TASKS),
+    /** Sets the Swarm's snapshot interval to 1 and back. The snapshot saves an election after the restart. */
+    SNAPSHOT(Call.Snapshot.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
+    /** Restarts Docker on the host that has forced, and on a node that the force has cut off. */
     RESTART_ENGINE(
             Call.RestartEngine.class,
             Scope.CLUSTER,
-            Limit.perHour(4),
-            Step.BEGINS,
-            Risk.STOPS_TASKS,
-            Risk.COSTS_A_VOTE),
-    /** Stops the node and forces again, if its overlay network is dead after a force. */
-    REVIVE_NETWORK(
-            Call.ReviveNetwork.class,
-            Scope.CLUSTER,
-            Limit.perHour(6),
-            Step.BEGINS,
-            Risk.STOPS_TASKS,
-            Risk.EVICTS_MANAGERS),
-    /** Starts the node, if that has left it stopped. */
-    START_NODE(
-            Call.StartNode.class,
-            Scope.CLUSTER,
             new Limit(30, Duration.ofSeconds(2)),
             Step.FINISHES,
-            Risk.EVICTS_MANAGERS),
-    /** Starts a container that a restart has left stopped. */
-    START_CONTAINER(Call.StartContainer.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
+            Risk.STOPS_TASKS,
+            Risk.COSTS_A_VOTE),
+    /** Makes a drained node active again, once its old tasks have ended. */
+    ACTIVATE(Call.Activate.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
+    /** Starts a container that the restart has left stopped. */
+    START_CONTAINER(Call.StartContainer.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
+    /** Stops a stopped container that the restart has started. */
+    STOP_CONTAINER(Call.StopContainer.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
     /** Starts a service that healing has stopped, if Swarm does not. */
     START_SERVICE(
             Call.StartService.class,
             Scope.ENGINE,
             new Limit(6, Duration.ofSeconds(10)),
-            Step.BEGINS,
+            Step.FINISHES,
             Risk.STARTS_TASKS),
 
     // The kernel.
@@ -84,10 +71,6 @@ public enum Action implements LabelledEnum {
     PIN(Call.Pin.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
     /** Removes these pins. It takes its turn, because another host may be relying on them. */
     UNPIN(Call.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.FINISHES),
-    /** Pauses a lost node, so that no volume gets two writers when it returns. */
-    PAUSE(Call.Pause.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(1)), Step.FINISHES),
-    /** Ends that pause. */
-    RESUME(Call.Resume.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(1)), Step.FINISHES),
     ;
 
     /** Whom an action concerns. */
@@ -116,9 +99,7 @@ public enum Action implements LabelledEnum {
         /** This manager is away for a while. */
         COSTS_A_VOTE,
         /** The quorum changes. */
-        CHANGES_MANAGERS,
-        /** All other managers are thrown out. */
-        EVICTS_MANAGERS
+        CHANGES_MANAGERS
     }
 
     /**

@@ -4,14 +4,12 @@ import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import java.net.InetAddress;
-import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /**
@@ -43,34 +41,41 @@ public sealed interface Call {
      * Makes this node the only manager of its cluster.
      *
      * @param epoch the epoch that the copy on {@code nodeId} has after the force
-     * @param managers those before, which the engine forgets
+     * @param daemonRunId of the daemon that is forced; empty if it is not known
+     * @param lostNodes the ids of the nodes that show no sign of life
      * @param tasks the ids of the tasks that it stops here
      * @param pins the pins that must follow it
      */
     record Force(
-            ForceRequest request, String nodeId, long epoch, List<Manager> managers, Set<String> tasks, List<Tie> pins)
+            ForceRequest request,
+            String nodeId,
+            long epoch,
+            String daemonRunId,
+            Set<String> lostNodes,
+            Set<String> tasks,
+            List<Tie> pins)
             implements Call {}
 
     // ---- after a force
 
+    /** Drains these nodes, in this order. */
+    record Drain(List<String> nodeIds) implements Call {}
+
+    /** Makes raft write a snapshot. */
+    record Snapshot() implements Call {}
+
     /**
      * Restarts Docker.
      *
-     * @param withForce whether it follows the force at once
-     * @param containers those outside of services that must come back: their last start, by id
+     * @param containers the standalone containers that it may stop or start, as they were before
      */
-    record RestartEngine(boolean withForce, Set<String> tasks, Map<String, Instant> containers) implements Call {}
+    record RestartEngine(Set<String> tasks, List<StandaloneContainer> containers) implements Call {}
 
-    /**
-     * Stops the node of the only manager, and forces again.
-     *
-     * @param others the managers that the first force threw out
-     * @param index the end of the raft log on disk; 0 if the agent can't read it
-     */
-    record ReviveNetwork(ForceRequest request, List<Manager> others, long index, Set<String> tasks) implements Call {}
+    /** Ends Holdfast's drain of a node. */
+    record Activate(String subject) implements Call {}
 
-    /** Repeats the force of a {@link ReviveNetwork}. */
-    record StartNode(ForceRequest request) implements Call {}
+    /** Stops a container outside of services. */
+    record StopContainer(String subject) implements Call {}
 
     /** Starts a container outside of services. */
     record StartContainer(String subject) implements Call {}
@@ -146,10 +151,4 @@ public sealed interface Call {
 
     /** Lets them go again. */
     record Unpin(List<Tie> ties) implements Call {}
-
-    /** Keeps new tasks from a node. */
-    record Pause(String subject) implements Call {}
-
-    /** Undoes that. */
-    record Resume(String subject) implements Call {}
 }

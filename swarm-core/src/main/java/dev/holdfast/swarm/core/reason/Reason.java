@@ -33,7 +33,6 @@ public enum Reason implements LabelledEnum {
     NEWER_COPY_AWAY("the swarm went on without this host; waiting for the manager with the newer copy to return"),
     SERVICES_RUN("a force would interrupt services and bring none back; waiting for the other managers"),
     EXPECTED_BACK("a manager left on purpose and is expected back"),
-    NETWORK_DEAD("the overlay network of this node is dead: no name resolves, and no task starts"),
     BACKOFF("the last try did not help; pausing"),
     COOLDOWN("too many forces in a row; pausing, check the swarm"),
     QUORUM_LOST("the swarm has lost its quorum permanently, as far as this host can see"),
@@ -101,21 +100,14 @@ public enum Reason implements LabelledEnum {
 
     // The services: why something is done for them, or is not.
 
-    /** Changes take a while to reach all engines. */
-    SETTLING("a service runs but is unreachable; it may still recover"),
-    OVERLAY_SPLIT("after a force, this engine and the managers that returned have not found each other's gossip"),
-    STALE_LOAD_BALANCER("after a force, this engine's load balancers reach no task on another node until it restarts"),
-    GOSSIP_DEAD("the engine was too slow to leave the gossip, and finds no name and no other node until it restarts"),
-    NODE_STOPPED("the agent stopped this node to revive its network, and forces again to start it"),
+    RECOVERING("after a force, Docker must restart before its networks work again"),
+    OVERLAY_SPLIT("a force has cut a node off from the overlay networks, until its Docker restarts"),
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
-    STOPPED_BY_RESTART("the agent restarted the engine, and the engine did not start a container again"),
+    CHANGED_BY_RESTART("the restart of Docker has stopped or started a container"),
     CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
     STALE_VXLAN("the engine left a VXLAN link behind, so no task here can join that overlay network"),
 
-    RESTART_UNSAFE("a service is not reached, but restarting the engine could do harm; check it"),
-    /** A firewall explains the fault, or the one restart was tried. */
-    NO_CURE(
-            "a service runs and is not reached, and the agent has no safe cure; check firewalls between the hosts (TCP and UDP 7946, UDP 4789), then try to restart Docker on one host"),
+    CANNOT_RESTART("Docker needs a restart after the force, and Holdfast can't do it; run systemctl restart docker"),
 
     // The managers: why something is done, waited for, or not needed.
 

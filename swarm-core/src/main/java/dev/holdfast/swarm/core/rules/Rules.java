@@ -13,17 +13,16 @@ import java.util.Optional;
 public enum Rules implements LabelledEnum, Rule {
     // Data comes first: after a force, Swarm moves tasks within seconds.
     PIN(new Pin()),
-    ONE_WRITER(new OneWriter()),
 
     // The quorum.
     FORCE(new ForceNewCluster()),
 
-    // What a force leaves behind.
-    START_NODE(new StartNode()),
-    RESTART_ENGINE(new RestartEngine()),
-    REVIVE_NETWORK(new ReviveNetwork()),
-    START_CONTAINER(new StartContainer()),
+    // The recovery from a force.
+    RECOVER(new Recover()),
+    RESTORE_CONTAINERS(new RestoreContainers()),
+    ACTIVATE(new Activate()),
     START_SERVICE(new StartService()),
+    REJOIN_GOSSIP(new RejoinGossip()),
 
     // The kernel.
     RECONNECT(new Reconnect()),

@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.Aftermath;
+import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.services.StoppedTasks;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Need;
@@ -34,7 +34,7 @@ final class StartService implements Rule {
         if (all == null || left.isEmpty()) {
             return Plan.allWell();
         }
-        if (mayStopAgain(world)) {
+        if (Recovery.isUnderWay(world)) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "the heal has not ended", world.now());
         }
         var tasksOf = SwarmTask.byService(all.tasks());
@@ -55,19 +55,10 @@ final class StartService implements Rule {
     @Override
     public List<Need> needs(World world) {
         return world.hasLeader()
-                ? List.of(new Need(new Question.Services(), Aftermath.isOver(world) ? SELDOM : SOON))
+                ? List.of(new Need(
+                        new Question.Services(),
+                        world.history().hasChangedSince(world.now().minus(SELDOM)) ? SOON : SELDOM))
                 : List.of();
-    }
-
-    /** A restart of the engine or of the node would stop the new task too. */
-    private static boolean mayStopAgain(World world) {
-        Plan restart = new RestartEngine().decide(world);
-        return Aftermath.of(world)
-                        .filter(after -> after.lastStep().ended().isWithin(RestartEngine.TASKS_RETURN, world.now()))
-                        .isPresent()
-                && (restart instanceof Plan.Act
-                        || restart instanceof Plan.Wait
-                        || !world.answer(new Question.Listens()).orElse(false));
     }
 
     /** A start that has worked shows in the tasks only after a moment. */

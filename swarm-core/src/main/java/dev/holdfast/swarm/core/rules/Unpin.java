@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.Aftermath;
+import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Question;
@@ -53,7 +53,7 @@ final class Unpin implements Rule {
                 ties.add(new Call.Tie(spec.id(), spec.name(), host));
             }
         }
-        if (ties.isEmpty() || !Aftermath.isOver(world) || mayStopTasks(world)) {
+        if (ties.isEmpty() || Recovery.isUnderWay(world) || mayStopTasks(world)) {
             return Plan.allWell();
         }
         Set<String> made = Pin.made(world.history());
@@ -78,9 +78,8 @@ final class Unpin implements Rule {
     }
 
     private static boolean mayStopTasks(World world) {
-        boolean wanted = new RestartEngine().decide(world) instanceof Plan.Wait
-                || world.timers().wishes().stream()
-                        .anyMatch(wish -> DataCheck.movesTasks(wish.value().action()));
+        boolean wanted = world.timers().wishes().stream()
+                .anyMatch(wish -> DataCheck.movesTasks(wish.value().action()));
         return world.history().entries().stream()
                 .anyMatch(entry -> entry.wasMade()
                         && (entry.action() == Action.PIN

@@ -76,7 +76,8 @@ public final class NetworkCheck {
         return checks;
     }
 
-    private static boolean usesOverlay(Workload all) {
+    /** {@return whether any service depends on the gossip between the nodes} */
+    public static boolean usesOverlay(Workload all) {
         return all.services().stream()
                         .flatMap(service -> service.ports().stream())
                         .anyMatch(SwarmService.PublishedPort::ingress)

@@ -56,10 +56,10 @@ public final class StoppedTasks {
         Map<SwarmTask, History.Entry> left = new HashMap<>();
         for (SwarmTask task : concerned) {
             if (task.desired().equals("shutdown")
-                    && List.of("complete", "failed").contains(task.state())
+                    && (List.of("complete", "failed").contains(task.state()) || wasDrained(task))
                     && isLast(task, slotOf.apply(task))) {
-                // A restart right after a force also removes the container that was made to replace a stopped task.
-                (task.hasLostContainer() ? slotOf.apply(task).stream() : Stream.of(task))
+                // The drain and the restart also end the task that was made to replace a stopped one.
+                (task.hasLostContainer() || wasDrained(task) ? slotOf.apply(task).stream() : Stream.of(task))
                         .map(stopped -> calls.get(stopped.id()))
                         .filter(Objects::nonNull)
                         .max(Comparator.comparing(History.Entry::begun))
@@ -79,6 +79,11 @@ public final class StoppedTasks {
                         .filter(task -> !left.contains(task))
                         .noneMatch(task -> (task.isWanted() && !isDelayed(task))
                                 || (task.state().equals("complete") && isLast(task, slotOf.apply(task))));
+    }
+
+    /** A drain uses one of {@code max_attempts}. A global service gets its task back with the node. */
+    private static boolean wasDrained(SwarmTask task) {
+        return task.state().equals("shutdown") && task.slot() > 0;
     }
 
     private static boolean isLast(SwarmTask task, List<SwarmTask> slot) {

@@ -143,4 +143,10 @@ public record Hosts(
                 .toList();
         return claims.size() == 1 ? claims.getFirst().name() : "";
     }
+
+    /** {@return whether that agent runs on the host that the Swarm knows by that address} */
+    public boolean isAt(String agent, String nodeAddress) {
+        return !nodeAddress.isEmpty()
+                && agentAt(new Endpoint(nodeAddress, Endpoint.SWARM_PORT)).equals(agent);
+    }
 }

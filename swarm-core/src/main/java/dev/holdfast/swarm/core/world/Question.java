@@ -3,13 +3,13 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.Daemon;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.Reach;
-import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
@@ -52,8 +52,24 @@ public sealed interface Question<T> {
             case Services _ -> true;
             case Poll _, JoinTokensSynced _ -> change == Change.ENGINE || change == Change.NODE;
             case Containers _, Claimants _ -> change == Change.ENGINE || change == Change.CONTAINER;
-            case Local _, Standalone _, LinksDown _ -> change == Change.ENGINE;
+            case Local _, Standalone _, DaemonStatus _, LinksDown _ -> change == Change.ENGINE;
             case Dropped _ -> change == Change.SERVICE || change == Change.NODE;
+            default -> false;
+        };
+    }
+
+    /** {@return whether Docker asks the leader for the answer, and so blocks during an election} */
+    default boolean usesControlPlane() {
+        return switch (this) {
+            case Poll _,
+                    Services _,
+                    Networks _,
+                    GossipPeers _,
+                    Clients _,
+                    Dropped _,
+                    Inventory _,
+                    DaemonStatus _,
+                    JoinTokensSynced _ -> true;
             default -> false;
         };
     }
@@ -104,6 +120,9 @@ public sealed interface Question<T> {
     /** Whether this host or another agent reaches a manager. */
     record Probe(Endpoint manager) implements Question<Sightings.Probe> {}
 
+    /** Whether the program at a manager's address shows a manager's certificate of this Swarm; true if the CA is not known. */
+    record IsManager(Endpoint manager) implements Question<Boolean> {}
+
     /** Whether a witness answers on the Swarm's network. */
     record AskWitness(Witness witness) implements Question<Witness.Answer> {}
 
@@ -124,11 +143,14 @@ public sealed interface Question<T> {
     /** The containers outside of services, running or not. */
     record Standalone() implements Question<ApiReply<List<StandaloneContainer>>> {}
 
-    /** What a restart of the engine could break. */
-    record RestartHarms() implements Question<ApiReply<List<RestartHarm>>> {}
+    /** Which run of the daemon this is, and whether it could start again. */
+    record DaemonStatus() implements Question<ApiReply<Daemon>> {}
 
-    /** The last raft index on the engine's disk; 0 if there is none, or it can't be read. */
-    record LogEnd() implements Question<Long> {}
+    /** The addresses of the daemons that this one gossips with, and its own. Needs no leader. */
+    record GossipPeers() implements Question<ApiReply<Set<String>>> {}
+
+    /** Asks the healer's agent to drain this node. The answer is why Docker must not restart yet; empty if it may. */
+    record Drained(String healer) implements Question<Optional<Plan>> {}
 
     /** Whether a TCP port accepts a connection. */
     record Connect(Endpoint to) implements Question<Boolean> {}

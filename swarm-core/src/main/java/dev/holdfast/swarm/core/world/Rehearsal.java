@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Reach;
@@ -63,6 +64,7 @@ public record Rehearsal(World real, Loss loss, World world) {
                         List.of(),
                         null));
             case Question.AskWitness witness -> real.answer(witness).map(this::afterLoss);
+            case Question.DaemonStatus _ -> Optional.of(new ApiReply.NotAsked<>());
             case Question.Rivals _ -> Optional.of(new OneWayCut.Deaf(List.of(), List.of()));
             case Question.LivingNodes _ ->
                 real.engine()

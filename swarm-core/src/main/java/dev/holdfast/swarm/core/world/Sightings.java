@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Reach;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.time.Moment;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -9,7 +10,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -60,12 +60,13 @@ public record Sightings(
      * @param reporter the agent that got the last answer; empty if this one did
      */
     public record Sighting(
+            @Nullable Moment probed,
             @Nullable Moment answered,
             @Nullable Moment silentSince,
             @Nullable Moment back,
             @Nullable Moment hidden,
             String reporter) {
-        private static final Sighting NEVER = new Sighting(null, null, null, null, "");
+        private static final Sighting NEVER = new Sighting(null, null, null, null, null, "");
 
         public boolean answeredWithin(Duration time, Moment now) {
             return answered != null && answered.isWithin(time, now);
@@ -75,14 +76,18 @@ public record Sightings(
             if (probe.answers()) {
                 return new Sighting(
                         at,
+                        at,
                         null,
                         silentSince == null || silentSince.isWithin(MIN_OUTAGE, at) ? back : at,
                         null,
                         probe.direct() == Reach.ANSWERS ? "" : probe.reachedBy().getFirst());
             }
+            // In a gap between two probes, as when this host was paused, the manager may have been there.
+            boolean continues = silentSince != null && probed != null && probed.isFresh(SwarmSnapshot.MAX_AGE, at);
             return new Sighting(
+                    at,
                     answered,
-                    Objects.requireNonNullElse(silentSince, at),
+                    continues ? silentSince : at,
                     back,
                     unproven || probe.direct() == Reach.HIDDEN ? at : hidden,
                     reporter);
@@ -93,8 +98,8 @@ public record Sightings(
         if (seen instanceof Observation.Planned planned && !managers.isEmpty()) {
             Map<Endpoint, Sighting> next = new HashMap<>(managers);
             next.keySet()
-                    .removeIf(manager ->
-                            world.hasLeader() || !planned.needed().contains(new Question.Probe(manager).key()));
+                    .removeIf(manager -> SuspectedLoss.hasUndoubtedLeader(world)
+                            || !planned.needed().contains(new Question.Probe(manager).key()));
             return new Sightings(Collections.unmodifiableMap(next), proven, cut, heardDeafRouter);
         }
         if (seen instanceof Observation.Answered<?> answer) {
@@ -115,7 +120,7 @@ public record Sightings(
 
     private Sightings probed(Endpoint manager, Probe probe, Moment at, World world) {
         Route detour = probe.detour();
-        if (world.hasLeader()) {
+        if (SuspectedLoss.hasUndoubtedLeader(world)) {
             return detour == null || probe.direct() != Reach.ANSWERS
                     ? this
                     : new Sightings(

@@ -23,7 +23,7 @@ public record SignsOfLife(Map<String, Moment> last) {
     }
 
     SignsOfLife after(Observation seen, World world) {
-        if (world.hasLeader()) {
+        if (SuspectedLoss.hasUndoubtedLeader(world)) {
             return NONE;
         }
         return seen.answerTo(new Question.LivingNodes())

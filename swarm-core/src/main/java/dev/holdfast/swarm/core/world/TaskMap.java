@@ -205,9 +205,7 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
                     .max(Comparator.naturalOrder())
                     .orElse(before == null ? DataLocation.NONE : before.reported());
             boolean fitsHere = eligible.getOrDefault(spec.id(), nodes.keySet()).contains(nodeId)
-                    && seen.self()
-                            .filter(self -> self.isActive() || self.isHeld())
-                            .isPresent();
+                    && seen.self().filter(SwarmNode::isActive).isPresent();
             all.add(new Service(
                     spec.brief(hasLocalData(spec, reported, fitsHere), hasFinished(tasksOf.apply(spec))),
                     running.isEmpty()

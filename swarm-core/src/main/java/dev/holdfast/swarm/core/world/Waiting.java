@@ -87,7 +87,10 @@ public record Waiting(
         }
         return switch (answer.value()) {
             case Engine.Reading reading -> polled(reading.snapshot(), world);
-            case Witness.Answer _ when world.engine().is(SwarmState.NO_LEADER) -> witnessed(answer.asked(), world);
+            case Witness.Answer _
+            when world.engine().is(SwarmState.NO_LEADER)
+                    || world.engine().is(SwarmState.ELECTING)
+                    || SuspectedLoss.of(world).isPresent() -> witnessed(answer.asked(), world);
             default -> this;
         };
     }

@@ -173,6 +173,11 @@ public record World(
                 : RaftMembership.of(seen.nodeId(), memory.known().managersFor(seen.nodeId()), seen.managers());
     }
 
+    /** {@return whether that agent runs at the address of another manager of this Swarm} Any agent can claim to be one. */
+    public boolean isManagerAgent(String agent) {
+        return Manager.endpoints(membership().others()).map(hosts::agentAt).anyMatch(agent::equals);
+    }
+
     /** {@return whether an agent's node belongs to this node's cluster} */
     public boolean isSameCluster(AgentReport report) {
         String own = clusterId().isEmpty() ? memory.copy().clusterId() : clusterId();

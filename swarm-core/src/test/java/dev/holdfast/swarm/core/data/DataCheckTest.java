@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class DataCheckTest {
     private static final Plan.Act RESTART =
-            new Plan.Act(new Call.RestartEngine(false, Set.of(), Map.of()), Reason.STALE_LOAD_BALANCER, "");
+            new Plan.Act(new Call.RestartEngine(Set.of(), List.of()), Reason.RECOVERING, "");
     private final Shop shop = new Shop();
 
     private String refusal() {
@@ -249,7 +249,8 @@ class DataCheckTest {
     @Test
     void whoObservesPinsNothing() {
         shop.runsOn("m1").look().scene.tell(new Observation.PolicySet(HealMode.OBSERVE));
-        assertThat(admit(RESTART)).isEqualTo(new Plan.Would(RESTART));
+        Plan.Act forAnotherHost = new Plan.Act(RESTART.call(), Reason.OVERLAY_SPLIT, "");
+        assertThat(admit(forAnotherHost)).isEqualTo(new Plan.Would(forAnotherHost));
     }
 
     @Test

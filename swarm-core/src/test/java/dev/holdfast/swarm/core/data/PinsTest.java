@@ -190,20 +190,24 @@ class PinsTest {
                         .runsOn("")
                         .task(1, "m3", "shutdown", "running")
                         .look()
-                        .plan(Rules.ONE_WRITER))
+                        .plan(Rules.RECOVER))
                 .as("without a force")
                 .isEmpty();
-        assertThat(shop.lose("").force(Result.SUCCESS).look().plan(Rules.ONE_WRITER))
-                .isEqualTo("pause host3");
-        var held = new SwarmNode.Traits(Map.of("node.labels.holdfast.paused", "true"), Placements.Resources.NONE);
+        assertThat(shop.lose("").force(Result.SUCCESS).look().plan(Rules.RECOVER))
+                .isEqualTo("drain host2, host3");
+        var held = new SwarmNode.Traits(Map.of("node.labels.holdfast.drained", "true"), Placements.Resources.NONE);
         shop.nodes.set(
                 2, new SwarmNode("m3", "host3", "manager", "active", "ready", "10.0.0.3", 12, Set.of(), null, held));
-        assertThat(shop.look().pass(60).plan(Rules.ONE_WRITER)).startsWith("wait");
-        assertThat(shop.finding(Code.NODE_PAUSED)).contains("host3");
-        assertThat(shop.runsOn("").look().hears(3, "m3", Set.of("db"), null).plan(Rules.ONE_WRITER))
+        assertThat(shop.look().pass(60).plan(Rules.ACTIVATE)).startsWith("wait");
+        assertThat(shop.finding(Code.NODE_DRAINED)).contains("host3");
+        assertThat(shop.runsOn("")
+                        .look()
+                        .hears(3, "m3", Set.of("db"), null)
+                        .pass(61)
+                        .plan(Rules.ACTIVATE))
                 .startsWith("wait");
-        assertThat(shop.hears(3, "m3", Set.of("web"), null).plan(Rules.ONE_WRITER))
-                .isEqualTo("resume host3");
+        assertThat(shop.hears(3, "m3", Set.of("web"), null).pass(60).plan(Rules.ACTIVATE))
+                .isEqualTo("activate host3");
     }
 
     @Test

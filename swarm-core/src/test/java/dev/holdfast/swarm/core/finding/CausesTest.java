@@ -33,7 +33,7 @@ class CausesTest {
         List<Finding> folded = Causes.fold(List.of(
                 new Finding(Code.NODE_DOWN, "m2", "", ""),
                 new Finding(Code.NODE_DOWN, "m1", "", ""),
-                new Finding(Code.NODE_PAUSED, "m1", "", ""),
+                new Finding(Code.NODE_DRAINED, "m1", "", ""),
                 new Finding(Code.DATA_PINNED, "cache", "", ""),
                 new Finding(Code.SERVICES_NOT_WHOLE, "db", "", ""),
                 new Finding(Code.WAITS_FOR_HOST, "db", "", "")));
@@ -41,7 +41,7 @@ class CausesTest {
                 .map(fault -> fault.withItsEffects().map(Finding::key).toList())
                 .containsExactly(
                         List.of("node-down/m2"),
-                        List.of("node-down/m1", "node-paused/m1"),
+                        List.of("node-down/m1", "node-drained/m1"),
                         List.of("waits-for-host/db", "services-not-whole/db"),
                         List.of("data-pinned/cache"));
     }

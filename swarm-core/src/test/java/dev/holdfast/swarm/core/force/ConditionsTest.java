@@ -30,6 +30,7 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Order;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Sightings;
+import dev.holdfast.swarm.core.world.SuspectedLoss;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -56,9 +57,44 @@ class ConditionsTest {
                     s.heals(1, 1).expect(100, "nothing-to-do has-leader");
                     assertThat(s.a.forces.getFirst().request())
                             .isEqualTo(new ForceRequest(Site.ip(1), 2377, Scene.CLUSTER));
-                    assertThat(s.a.forces.getFirst().managers())
-                            .extracting(Manager::hostname)
-                            .containsExactly("host1", "host2");
+                    assertThat(s.a.forces.getFirst().lostNodes()).containsExactly("m2");
+                }),
+                new Story("the hold runs while Docker has not noticed the loss", 3, s -> {
+                    s.lose(2, 3).a.state = HAS_LEADER;
+                    s.pass(12);
+                    assertThat(SuspectedLoss.deferRequestsUntil(s.a.world()))
+                            .contains(s.a.world().now().plus(Duration.ofSeconds(21)));
+                    s.a.state = ELECTING;
+                    s.expect(20, "refuse election-running").a.state = NO_LEADER;
+                    s.heals(1, 1);
+                }),
+                new Story("agents that died long before their managers do not shorten the hold", 3, s -> {
+                    s.b.agent = false;
+                    s.node(3).agent = false;
+                    assertThat(SuspectedLoss.deferRequestsUntil(s.pass(10).a.world()))
+                            .isEmpty();
+                    s.pass(100).lose(2, 3).expect(30, "wait hold");
+                }),
+                new Story("the hold is not shortened until the other survivor has noticed the loss", 5, s -> {
+                    s.lose(3, 4, 5).a.state = ELECTING;
+                    s.b.state = ELECTING;
+                    s.pass(32).a.state = NO_LEADER;
+                    s.expect(10, "wait hold").b.state = NO_LEADER;
+                    s.heals(1, 2);
+                }),
+                new Story("a listener without a manager's certificate blocks the agent, but no order", 3, s -> {
+                    s.lose(2, 3).a.reach.put(2, Reach.ANSWERS);
+                    s.a.scene.fact(new Question.IsManager(new Endpoint("10.0.0.2", 2377)), false);
+                    s.expect(60, "refuse quorum-still-possible").a.order();
+                    s.heals(1, 1);
+                }),
+                new Story("an agent that is on no manager blocks no order", 3, s -> {
+                    s.lose(2, 3).a.scene.hears(Scene.report(9, HAS_LEADER, null));
+                    s.expect(60, "refuse peer-sees-leader").a.order();
+                    assertThat(Conditions.overruled(s.a.world()))
+                            .extracting(Plan::reason)
+                            .contains(Reason.PEER_SEES_LEADER);
+                    s.heals(1, 1);
                 }),
                 new Story("both others lost", 3, s -> s.lose(2, 3).heals(1, 31)),
                 new Story("one other left of five", 5, s -> s.lose(3, 4, 5).heals(1, 31)),
@@ -104,12 +140,12 @@ class ConditionsTest {
                     s.expect(60, "wait stale-evidence");
                 }),
                 new Story("the others have a quorum", 3, s -> s.lose().expect(40, "refuse quorum-without-us")),
-                new Story("an election restarts the hold", 2, s -> {
+                new Story("only an explicit answer ends the hold", 2, s -> {
                     s.lose(2).pass(28);
                     s.a.state = ELECTING;
                     s.expect(2, "refuse election-running");
                     s.a.state = NO_LEADER;
-                    s.expect(30, "wait hold").heals(1, 1);
+                    s.heals(1, 1);
                 }),
                 new Story("a gap restarts the hold", 2, s -> {
                     s.lose(2).pass(28);
@@ -584,7 +620,7 @@ class ConditionsTest {
         Set<Reason> reasons = EnumSet.range(Reason.HAS_LEADER, Reason.DATA_AT_RISK);
         // These belong to other rules.
         reasons.remove(Reason.PEER_CHANNEL_MISSING);
-        reasons.remove(Reason.NETWORK_DEAD);
+
         assertThat(Stream.concat(
                         reasons.stream().map(Reason::label),
                         Conditions.all(Site.of(2).a.world()).stream().map(Conditions.Checked::sentence)))

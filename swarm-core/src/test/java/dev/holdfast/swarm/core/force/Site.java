@@ -205,6 +205,7 @@ final class Site {
                 }
                 case Question.AskWitness(Witness witness) ->
                     new Witness.Answer(witness, witnesses.getOrDefault(witness, Witness.Outcome.ANSWERED), "asked");
+                case Question.IsManager(Endpoint at) -> reaches(at.address().getAddress()[3]) == Reach.ANSWERS;
                 case Question.Rivals _ ->
                     new OneWayCut.Deaf(rivals, world().memory().cut().fromEarlierRun(world()));
                 case Question.Services _ ->

@@ -25,7 +25,6 @@ import dev.holdfast.swarm.core.world.Storage;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -37,11 +36,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Each row is stopped by one check, and passes without it. */
 class GateTest {
 
-    private static final Plan.Act RESTART = wish(new Call.RestartEngine(false, Set.of(), Map.of()));
+    private static final Plan.Act RESTART = wish(new Call.RestartEngine(Set.of(), List.of()));
     private static final Plan.Act DEMOTE = wish(new Call.Demote("m3"));
     private static final Plan.Act REMOVE = wish(new Call.Remove("m9"));
     private static final Plan.Act PATIENT = wish(new Call.Remove("after a minute"));
-    private static final Plan.Act FORCE = wish(new Call.Force(null, "m1", 1, List.of(), Set.of(), List.of()));
 
     private static final Plan.Act ASKS = wish(new Call.Remove("with consent"));
 
@@ -70,7 +68,7 @@ class GateTest {
     }
 
     private static Plan.Act wish(Call call) {
-        return new Plan.Act(call, Reason.NETWORK_DEAD, "");
+        return new Plan.Act(call, Reason.OVERLAY_SPLIT, "");
     }
 
     private static Scene healthy() {
@@ -195,12 +193,6 @@ class GateTest {
                         "refuse no-leader",
                         scene -> scene.engine(SwarmState.ELECTING)),
                 new Row(
-                        "a force beside other managers",
-                        Check.QUORUM,
-                        FORCE,
-                        "refuse would-lose-quorum",
-                        scene -> scene),
-                new Row(
                         "what runs here is unknown",
                         Check.DATA,
                         RESTART,
@@ -225,7 +217,7 @@ class GateTest {
                         "policy observe",
                         Check.OBSERVE,
                         REMOVE,
-                        "would-remove network-dead",
+                        "would-remove overlay-split",
                         scene -> scene.tell(new Observation.PolicySet(HealMode.OBSERVE))),
                 new Row(
                         "no token",

@@ -2,12 +2,12 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Daemon;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Reach;
-import dev.holdfast.swarm.core.cluster.RestartHarm;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -47,10 +47,10 @@ final class ForcedHost {
     static final ForceRequest REQUEST = new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, Scene.CLUSTER);
 
     private static final Set<Rules> CURES = EnumSet.of(
-            Rules.START_NODE,
-            Rules.RESTART_ENGINE,
-            Rules.REVIVE_NETWORK,
-            Rules.START_CONTAINER,
+            Rules.RECOVER,
+            Rules.RESTORE_CONTAINERS,
+            Rules.ACTIVATE,
+            Rules.REJOIN_GOSSIP,
             Rules.START_SERVICE,
             Rules.RECONNECT,
             Rules.REMOVE_LINK);
@@ -65,17 +65,12 @@ final class ForcedHost {
     String gossip = "first";
     Instant created = Instant.EPOCH;
     boolean listens = true;
-    long logEnd = 100;
-    List<RestartHarm> harms = List.of();
     StandaloneContainer proxy = new StandaloneContainer("c9", "proxy", true, true, Instant.EPOCH);
-    List<Manager> former = IntStream.rangeClosed(1, 3)
-            .mapToObj(n -> Scene.manager(n, true).manager())
-            .toList();
+    final List<SwarmNode> nodes = new ArrayList<>();
     Result result = Result.SUCCESS;
     boolean helps = true;
 
     Witness.Outcome witness = Witness.Outcome.ANSWERED;
-    Reason forcedFor = Reason.QUORUM_LOST;
 
     ForcedHost() {
         this(HealConfig.RESTART_BY_SYSTEMD);
@@ -87,7 +82,7 @@ final class ForcedHost {
                 HealMode.GUARDED, any, List.of(), any, any, any, any, command, HealConfig.RejoinMode.AUTO));
         scene.sensor(question -> switch (question) {
             case Question.Listens _ -> listens;
-            case Question.LogEnd _ -> logEnd;
+            case Question.GossipPeers _ -> new ApiReply.Ok<>(peers);
             case Question.LivingNodes _ -> living;
             case Question.Connect _ -> false;
             case Question.Probe _ -> new Sightings.Probe(Reach.SILENT, List.of(), null);
@@ -104,7 +99,7 @@ final class ForcedHost {
             case Question.Services _ -> new ApiReply.Ok<>(new Workload(List.of(web), List.copyOf(tasks), true));
             case Question.Clients _ -> new ApiReply.Ok<>(List.of());
             case Question.Standalone _ -> new ApiReply.Ok<>(List.of(proxy));
-            case Question.RestartHarms _ -> new ApiReply.Ok<>(harms);
+
             default -> null;
         });
         managers(3, 3).run(20);
@@ -129,11 +124,9 @@ final class ForcedHost {
     }
 
     ForcedHost managers(int reached, int all) {
-        scene.silent("a2")
-                .silent("a3")
-                .leader(IntStream.rangeClosed(1, all)
-                        .mapToObj(n -> Scene.manager(n, n <= reached))
-                        .toArray(SwarmNode[]::new));
+        nodes.clear();
+        IntStream.rangeClosed(1, all).forEach(n -> nodes.add(Scene.manager(n, n <= reached)));
+        scene.silent("a2").silent("a3").leader(nodes.toArray(SwarmNode[]::new));
         IntStream.rangeClosed(2, reached).forEach(n -> scene.hears(Scene.report(n, SwarmState.HAS_LEADER, null)));
         return this;
     }
@@ -144,18 +137,49 @@ final class ForcedHost {
 
     ForcedHost force(Result how, int seconds) {
         scene.engine(SwarmState.NO_LEADER).round();
-        Plan.Act act = new Plan.Act(new Call.Force(REQUEST, "m1", 1, former, Set.of("t1"), List.of()), forcedFor, "");
+        Plan.Act act = new Plan.Act(
+                new Call.Force(REQUEST, "m1", 1, "first", Set.of("m2", "m3"), Set.of("t1"), List.of()),
+                Reason.QUORUM_LOST,
+                "");
         History.Entry begun = History.Entry.begin(-1, act, scene.world().now());
         scene.silent("a2").silent("a3").tick(Duration.ofSeconds(seconds));
         scene.tell(new Observation.Recorded(begun.end(how, "", scene.world().now())));
         gossip = "forced";
-        return managers(1, 1);
+        tasks.set(0, task("t1", "m1", 1, "running", "pending", now()));
+        return managers(1, 1).node(2, "unknown", "active", false).node(3, "unknown", "active", false);
     }
 
-    /** A force that calls for no restart. */
-    ForcedHost forceWithoutBalancer() {
-        users = Set.of();
-        return force();
+    /** Lists that node in this state. Only m1 is in raft. */
+    ForcedHost node(int n, String state, String availability, boolean drainedByHoldfast) {
+        nodes.removeIf(node -> node.id().equals("m" + n));
+        Map<String, String> labels = drainedByHoldfast ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of();
+        nodes.add(new SwarmNode(
+                "m" + n,
+                "host" + n,
+                "manager",
+                availability,
+                state,
+                "10.0.0." + n,
+                10,
+                Set.of(),
+                n == 1 ? Scene.manager(1, true).manager() : null,
+                new SwarmNode.Traits(labels, Placements.Resources.NONE)));
+        scene.leader(nodes.toArray(SwarmNode[]::new));
+        return this;
+    }
+
+    private void setDrained(String id, boolean drained) {
+        SwarmNode node = scene.world().node(id).orElseThrow();
+        node(Integer.parseInt(id.substring(1)), node.state(), node.availability(), drained);
+    }
+
+    /** {@return the calls so far, as text} */
+    String calls() {
+        return String.join(
+                "; ",
+                done.stream()
+                        .map(act -> (act.kind() + " " + act.detail()).strip())
+                        .toList());
     }
 
     ForcedHost othersTakeTheTask() {
@@ -179,8 +203,8 @@ final class ForcedHost {
                     instanceof Plan.Act act) {
                 done.add(act);
                 scene.did(act, result);
-                if (helps && result == Result.SUCCESS) {
-                    apply(act.action());
+                if (helps && result != Result.FAILURE) {
+                    apply(act.call());
                 }
             }
             scene.tick(Duration.ofSeconds(1));
@@ -188,14 +212,21 @@ final class ForcedHost {
         return this;
     }
 
-    private void apply(Action action) {
-        listens |= action == Action.RESTART_ENGINE || action == Action.REVIVE_NETWORK;
-        if (action == Action.RESTART_ENGINE) {
-            gossip = "restarted";
-            created = now();
-        } else if (action == Action.START_SERVICE) {
-            tasks.add(task("new", "m1", 1, "running", "running", now()));
+    private void apply(Call call) {
+        switch (call) {
+            case Call.Drain drain -> drain.nodeIds().forEach(id -> setDrained(id, true));
+            case Call.Activate node -> setDrained(node.subject(), false);
+            case Call.RestartEngine _ -> restartDaemon();
+            case Call.StartService _ -> tasks.add(task("new", "m1", 1, "running", "running", now()));
+            default -> {}
         }
+    }
+
+    ForcedHost restartDaemon() {
+        gossip = "restarted";
+        created = now();
+        scene.fact(new Question.DaemonStatus(), new ApiReply.Ok<>(new Daemon("since " + created, null)));
+        return this;
     }
 
     Instant now() {

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import java.time.Instant;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,7 +26,7 @@ class StartServiceTest {
             lost container, 1, ^$
             long delay,     1, ^$
             never restart,  0, web 0/1 .healing stopped.*update --force web
-            observe,        0, web 0/1 .healing stopped
+            drained,        1, ^$
             another runs,   0, web 1/2 .healing stopped
             another done,   0, web 0/2 .healing stopped
             refused,        3, web 0/1 .healing stopped
@@ -36,7 +34,7 @@ class StartServiceTest {
             cancelled,      0, done
             """)
     void alsoTheNextAgentStartsIt(String circumstance, int starts, String missing) {
-        host.users = Set.of();
+
         host.force(circumstance.equals("cancelled") ? Result.CANCELLED : Result.SUCCESS, 9);
         Instant later = host.now().plusNanos(1);
         switch (circumstance) {
@@ -47,8 +45,8 @@ class StartServiceTest {
                 host.tasks.add(ForcedHost.task("other", "m1", 2, "running", "running", Instant.EPOCH));
             case "another done" ->
                 host.tasks.add(ForcedHost.task("other", "m1", 2, "shutdown", "complete", Instant.EPOCH));
-            case "refused" -> host.result = Result.FAILURE;
-            case "observe" -> host.observe();
+            case "refused" -> host.run(5).result = Result.FAILURE;
+            case "drained" -> host.tasks.add(ForcedHost.task("next", "m1", 1, "shutdown", "shutdown", later));
             case "ends later" -> host.run(200);
             default -> {}
         }
@@ -60,19 +58,17 @@ class StartServiceTest {
         assertThat(String.join("", host.health().missing())).containsPattern(missing);
     }
 
-    @ParameterizedTest
-    @CsvSource({"true, RESTART_ENGINE", "false, REVIVE_NETWORK"})
-    void itIsNotStartedOnlyToBeStoppedAgain(boolean listens, Action cure) {
-        host.forceWithoutBalancer().gossip = listens ? "" : "forced";
-        host.listens = listens;
+    @Test
+    void startsItOnlyAfterTheRestartOfDocker() {
+        host.force();
         complete();
-        assertThat(host.run(7).done).extracting(Plan.Act::action).containsExactly(cure, Action.START_SERVICE);
+        assertThat(host.run(7).calls()).endsWith("restart-engine; activate host1; start-service web");
     }
 
     @Test
     void oneWithAVolumeIsPinnedFirst() {
         host.web = ForcedHost.web(1, true, false);
-        host.run(1).forceWithoutBalancer().managers(2, 2);
+        host.run(1).force().restartDaemon().managers(2, 2);
         complete();
         assertThat(host.plan(Rules.START_SERVICE)).isEqualTo("pin keep-with-data");
     }

@@ -1,0 +1,201 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.data.DataCheck;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.services.DaemonRestart;
+import dev.holdfast.swarm.core.services.NetworkCheck;
+import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.Need;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Restarts Docker on a node that another host's force has cut off from the overlay networks.
+ *
+ * <p>A daemon looks for gossip peers only at the managers that it knew when it started. A worker that joined through a lost manager
+ * therefore never finds the healer. Its agent asks the healer's agent to pin its services and drain it, and then restarts Docker once.
+ */
+public final class RejoinGossip implements Rule {
+    /** A daemon that knows the healer finds it by itself, because it retries each minute. */
+    private static final Duration WORKER_GRACE = Duration.ofSeconds(65);
+    /** A returning manager has needed up to 77 s. */
+    private static final Duration MANAGER_GRACE = Duration.ofSeconds(90);
+
+    private static final Duration EVERY = Duration.ofSeconds(3);
+    private static final Duration IDLE = Duration.ofSeconds(15);
+    private static final int MAX_TRIES = 2;
+
+    @Override
+    public Plan decide(World world) {
+        return healer(world)
+                .filter(healer -> lacksPeer(healer.nodeAddress(), world))
+                .map(_ -> DaemonRestart.plan(world, Reason.OVERLAY_SPLIT))
+                .orElseGet(Plan::allWell);
+    }
+
+    @Override
+    public List<Need> needs(World world) {
+        AgentReport healer = healer(world).orElse(null);
+        if (healer == null) {
+            return List.of();
+        }
+        List<Need> needs = new ArrayList<>(List.of(new Need(new Question.GossipPeers(), EVERY)));
+        if (lacksPeer(healer.nodeAddress(), world)) {
+            needs.addAll(DaemonRestart.needs(IDLE));
+        }
+        return List.copyOf(needs);
+    }
+
+    @Override
+    public Duration grace(Plan.Act wish, World world) {
+        return world.memory().roles().own().manager() ? MANAGER_GRACE : WORKER_GRACE;
+    }
+
+    @Override
+    public Optional<Question<Optional<Plan>>> consent(Plan.Act wish, World world) {
+        return healer(world).map(healer -> new Question.Drained(healer.agent()));
+    }
+
+    /** {@return the agent of the manager that has just forced, unless this host has restarted Docker since} */
+    private static Optional<AgentReport> healer(World world) {
+        if (!world.hasLeader() && !world.engine().is(SwarmState.WORKER)) {
+            return Optional.empty();
+        }
+        return world.heard(Hosts.PRESENT).stream()
+                .filter(report -> report.seesLeader() && forceAge(report).compareTo(Recovery.MAX_DURATION) < 0)
+                .filter(report -> world.isManagerAgent(report.agent()))
+                .min(Comparator.comparing(RejoinGossip::forceAge))
+                .filter(report -> mayRestart(forceAge(report), world));
+    }
+
+    private static Duration forceAge(AgentReport report) {
+        Integer seconds = report.forces().secondsAgo();
+        return seconds == null ? Recovery.MAX_DURATION : Duration.ofSeconds(seconds);
+    }
+
+    private static boolean mayRestart(Duration forceAge, World world) {
+        List<Result> tries = world.history().of(Action.RESTART_ENGINE).stream()
+                .filter(restart -> restart.ended().isWithin(forceAge, world.now()))
+                .map(History.Entry::result)
+                .toList();
+        return tries.size() < MAX_TRIES && !tries.contains(Result.SUCCESS);
+    }
+
+    /** An empty list proves nothing: the daemon has no gossip, or the Swarm has no ingress network. */
+    private static boolean lacksPeer(String address, World world) {
+        return world.value(new Question.GossipPeers())
+                .filter(peers -> !peers.isEmpty() && !peers.contains(address))
+                .isPresent();
+    }
+
+    // The healer's side.
+
+    static List<Need> needsOfHealer(World world) {
+        return requesters(world).findAny().isEmpty() ? List.of() : List.of(new Need(new Question.GossipPeers(), EVERY));
+    }
+
+    private static Stream<String> requesters(World world) {
+        return world.role().requests().stream()
+                .map(Timed::value)
+                .filter(each -> each.request() instanceof PeerRequest.Drain)
+                .map(Observation.Requested::agent);
+    }
+
+    /** {@return the nodes whose agents ask for a drain, and which this host does not gossip with either} */
+    static List<SwarmNode> cutOffNodes(World world) {
+        return requesters(world)
+                .flatMap(agent -> cutOffNode(agent, world).stream())
+                .toList();
+    }
+
+    private static Optional<SwarmNode> cutOffNode(String agent, World world) {
+        return world.hosts()
+                .named(agent)
+                .flatMap(host -> world.node(host.report().nodeId()))
+                .filter(node -> world.hosts().isAt(agent, node.hostAddress()) && lacksPeer(node.hostAddress(), world))
+                .filter(_ -> Recovery.of(world).isPresent()
+                        && world.workload().filter(NetworkCheck::usesOverlay).isPresent());
+    }
+
+    static Plan drainOnRequest(World world) {
+        List<SwarmNode> nodes = cutOffNodes(world).stream()
+                .filter(node -> !isDrained(node) && drainObstacle(node, world).isEmpty())
+                .toList();
+        return nodes.isEmpty() ? Plan.allWell() : Recover.drain(nodes, Reason.OVERLAY_SPLIT);
+    }
+
+    private static boolean isDrained(SwarmNode node) {
+        return node.isDrainedByHoldfast() || node.availability().equals("drain");
+    }
+
+    private static Optional<Plan> drainObstacle(SwarmNode node, World world) {
+        if (node.isPaused()) {
+            return Optional.of(
+                    new Plan.Refuse(Reason.CANNOT_RESTART, "the node is paused, and would start no new task"));
+        }
+        long drains = Recovery.of(world).orElseThrow().steps().of(Action.DRAIN).stream()
+                .filter(step -> step.result() == Result.SUCCESS
+                        && step.act().reason() == Reason.OVERLAY_SPLIT
+                        && ((Call.Drain) step.call()).nodeIds().contains(node.id()))
+                .count();
+        if (drains >= MAX_TRIES) {
+            return Optional.of(new Plan.Refuse(Reason.LIMIT_REACHED, "drain"));
+        }
+        return Optional.ofNullable(DataCheck.beforeLeave(world, node.id())).filter(Plan.Refuse.class::isInstance);
+    }
+
+    /** {@return the healer's reply to a {@link PeerRequest.Drain}} It is {@link PeerReply.Done} once the node's tasks have ended. */
+    public static PeerReply answer(String agent, World world) {
+        SwarmNode node = cutOffNode(agent, world).orElse(null);
+        if (node == null) {
+            return PeerReply.refused(Reason.AS_IT_SHOULD_BE, "");
+        }
+        if (!isDrained(node)) {
+            return drainObstacle(node, world)
+                    .map(plan -> PeerReply.refused(plan.reason(), plan.detail()))
+                    .orElseGet(() -> PeerReply.refused(Reason.OLD_TASKS_RUN, ""));
+        }
+        // A node that the leader does not hear can't report the end of its tasks.
+        boolean busy = node.isReady()
+                && !Activate.waitForOldTasks(node, world.workload().orElseThrow(), world)
+                        .isZero();
+        return busy ? PeerReply.refused(Reason.OLD_TASKS_RUN, "") : new PeerReply.Done("");
+    }
+
+    /** {@return what the healer's reply means for the node that has asked; empty if it may restart Docker} */
+    public static Optional<Plan> objection(PeerReply reply, Moment now) {
+        if (reply instanceof PeerReply.Done) {
+            return Optional.empty();
+        }
+        Reason reason =
+                reply instanceof PeerReply.Refused refused ? LabelledEnum.parse(Reason.class, refused.reason()) : null;
+        return Optional.of(
+                switch (reason) {
+                    case null -> new Plan.Wait(Reason.OVERLAY_SPLIT, reply.objection(), now);
+                    case AS_IT_SHOULD_BE -> Plan.allWell();
+                    case OLD_TASKS_RUN -> new Plan.Wait(reason, "", now);
+                    default -> new Plan.Refuse(Reason.CANNOT_RESTART, reply.objection());
+                });
+    }
+}
