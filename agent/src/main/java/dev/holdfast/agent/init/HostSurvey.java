@@ -18,6 +18,7 @@ import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.probe.HalfOpenSocket;
 import dev.holdfast.swarm.sense.Sensors;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
@@ -32,7 +33,6 @@ import dev.holdfast.vrrp.net.IpFamily;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -182,9 +182,9 @@ public record HostSurvey(
 
     /** Whether something listens at the channel's port, as an agent with a secret does. */
     private static boolean hasChannel(IpAddress address) {
-        try (Socket socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(address.toInetAddress(), PeersConfig.PORT), (int) PING_TIMEOUT.toMillis());
+        try {
+            HalfOpenSocket.connect(new InetSocketAddress(address.toInetAddress(), PeersConfig.PORT), PING_TIMEOUT)
+                    .close();
             return true;
         } catch (IOException e) {
             return false;

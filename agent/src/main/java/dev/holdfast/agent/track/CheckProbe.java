@@ -2,6 +2,7 @@ package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.TrackerConfig.CheckConfig;
 import dev.holdfast.agent.log.ErrorText;
+import dev.holdfast.swarm.probe.HalfOpenSocket;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -12,6 +13,7 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -68,10 +70,8 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
 
     private static ProbeResult connect(InetSocketAddress resolved) throws IOException {
         // An interrupt at the deadline closes the socket of a virtual thread: it needs no time-out of its own.
-        try (Socket socket = new Socket()) {
-            socket.connect(resolved);
-            return ProbeResult.of(true, "connected");
-        }
+        HalfOpenSocket.connect(resolved, Duration.ZERO).close();
+        return ProbeResult.of(true, "connected");
     }
 
     private static String describe(Throwable thrown) {

@@ -26,6 +26,11 @@ public interface ManagerProbe {
      */
     boolean answers(Endpoint manager);
 
+    /** {@return whether a TCP port answers within the given time} */
+    default boolean answersWithin(Endpoint port, Duration timeout) {
+        return answers(port);
+    }
+
     /** {@return the routers that advertise although this host is MASTER} */
     default List<InetAddress> rivals() {
         return List.of();
@@ -64,7 +69,7 @@ public interface ManagerProbe {
     }
 
     /**
-     * A plain TCP connection to the raft port: a manager listens there whether or not it has a leader.
+     * A half-open TCP connection to the raft port: a manager listens there whether or not it has a leader.
      *
      * @param hosts whether a host answers in any other way, such as ARP or ICMP, within about two seconds
      */
@@ -101,6 +106,11 @@ public interface ManagerProbe {
         @Override
         public boolean answers(Endpoint manager) {
             return accepts(manager, TIMEOUT);
+        }
+
+        @Override
+        public boolean answersWithin(Endpoint port, Duration timeout) {
+            return accepts(port, timeout);
         }
 
         @Override
@@ -150,8 +160,7 @@ public interface ManagerProbe {
 
         @Override
         public boolean endsHere(Endpoint own) {
-            try (Socket socket = new Socket()) {
-                socket.connect(new InetSocketAddress(own.host(), own.port()), (int) TIMEOUT.toMillis());
+            try (Socket socket = HalfOpenSocket.connect(new InetSocketAddress(own.host(), own.port()), TIMEOUT)) {
                 String server = ProcNet.portSuffix(own.port());
                 String client = ProcNet.portSuffix(socket.getLocalPort());
                 // Only the states "established" and "SYN received". Closed connections stay in that socket's queue for
@@ -172,9 +181,8 @@ public interface ManagerProbe {
         }
 
         private static void connect(Endpoint endpoint, Duration timeout) throws IOException {
-            try (Socket socket = new Socket()) {
-                socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), (int) timeout.toMillis());
-            }
+            HalfOpenSocket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), timeout)
+                    .close();
         }
     }
 }

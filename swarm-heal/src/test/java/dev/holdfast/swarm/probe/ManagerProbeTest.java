@@ -8,6 +8,8 @@ import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class ManagerProbeTest {
@@ -44,5 +46,21 @@ class ManagerProbeTest {
         }
         assertThat(new TcpManagerProbe(_ -> true).ask(new Endpoint("127.0.0.1", port)))
                 .isEqualTo(Reach.SILENT);
+    }
+
+    @Test
+    void theListeningProgramSeesNoProbe() throws Exception {
+        try (ServerSocket server = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"))) {
+            Endpoint port = new Endpoint("127.0.0.1", server.getLocalPort());
+            TcpManagerProbe probe = new TcpManagerProbe();
+            assertThat(probe.answers(port)).isTrue();
+            assertThat(probe.answersWithin(port, Duration.ofSeconds(5))).isTrue();
+            assertThat(probe.ask(port)).isEqualTo(Reach.ANSWERS);
+
+            try (Socket client = new Socket(server.getInetAddress(), server.getLocalPort());
+                    Socket first = server.accept()) {
+                assertThat(first.getPort()).isEqualTo(client.getLocalPort());
+            }
+        }
     }
 }
