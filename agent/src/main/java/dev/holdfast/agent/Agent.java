@@ -164,7 +164,7 @@ public final class Agent {
         this.statusFeed = new StatusPageFeed(views, scheduler);
         this.streams = new ServerSentEvents(statusFeed);
         this.pages = new HttpPages(views, statusFeed, () -> this.config, this::isAlive, () -> applied);
-        this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, this::scriptsMayForce);
+        this.trackers = new Trackers(this::onPriorityChanged, swarmPolls);
         this.transitions = new TransitionLog(history::moved, mastership, trackers, this::publish, notifier::rivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engines.apply(transitions);

@@ -170,9 +170,7 @@ public final class ConfigHostChecks {
 
     /** What no instance tracks never runs, and so does no harm. */
     private void tracked(TrackerConfig tracker, VrrpConfig vrrp) {
-        if (vrrp.groupedInstances().stream()
-                .flatMap(instance -> instance.track().of(tracker.kind()).stream())
-                .noneMatch(reference -> reference.name().equals(tracker.name()))) {
+        if (!vrrp.isTracked(tracker)) {
             return;
         }
         String name = HoconSection.keyOf(tracker.name());
@@ -234,7 +232,7 @@ public final class ConfigHostChecks {
         review.force().ifPresent(place -> {
             String found =
                     place + " forces a new Swarm cluster, which destroys a healthy quorum that is electing a leader";
-            if (scriptsMayForce) {
+            if (scriptsMayForce || isCheck) {
                 warn(WarningReason.SCRIPT_FORCES_SWARM, key, found + "; remove it, and let Holdfast heal the Swarm");
                 return;
             }
@@ -242,9 +240,7 @@ public final class ConfigHostChecks {
             warn(
                     WarningReason.SCRIPT_NOT_RUN,
                     key,
-                    found + ". Holdfast heals the Swarm itself, so this "
-                            + (isCheck ? "check is not run and does not count" : "hook is not run")
-                            + ". Nothing else in it runs either"
+                    found + ". Holdfast heals the Swarm itself, so this hook is not run. Nothing else in it runs either"
                             + (others.isEmpty() ? "" : ": " + String.join(", ", others))
                             + ". Remove the force and the rest runs again; or allow it: holdfast.vrrp.scripts-may-force = true");
         });

@@ -104,7 +104,29 @@ public final class HoconLoader {
         HoldfastConfig config = holdfast(holdfast, report);
         top.finish();
         report.throwIfFaulty();
+        refuseForcingChecks(config, report);
         return new LoadedConfig(config, report.warnings(), report.positions());
+    }
+
+    /** A hook that forces can be skipped. A check cannot, because a sick host would then look healthy. */
+    private static void refuseForcingChecks(HoldfastConfig config, ConfigReport report) throws ConfigException {
+        if (config.scriptsMayForce(config.swarm().heal().mode())) {
+            return;
+        }
+        for (TrackerConfig.ScriptConfig script : config.vrrp().scripts()) {
+            if (config.vrrp().isTracked(script)) {
+                ScriptReview.of(script.command())
+                        .force()
+                        .ifPresent(
+                                place -> report.fault(
+                                        FaultReason.CHECK_FORCES_SWARM,
+                                        "holdfast.vrrp.scripts." + HoconSection.keyOf(script.name()) + ".command",
+                                        "",
+                                        "a check without the force in " + place
+                                                + ", because Holdfast heals the Swarm itself; or holdfast.vrrp.scripts-may-force = true"));
+            }
+        }
+        report.throwIfFaulty();
     }
 
     static ConfigObject parse(String name, String text, HoconIncludes includes) throws ConfigException {

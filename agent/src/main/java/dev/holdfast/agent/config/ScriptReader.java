@@ -37,7 +37,7 @@ final class ScriptReader {
     private static final int MAX_VALUE = 1024;
     private static final int MAX_VALUES = 8;
 
-    private static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"|'[^']*+'";
+    static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"|'[^']*+'";
     private static final Pattern BEFORE_COMMENT = Pattern.compile("(?:" + QUOTED + "|\\\\.|[^#]|(?<=[^\\s;])#)*+");
     private static final Pattern TOKEN =
             Pattern.compile("(?<output>[\\d&]?>++&?\\s*+)?(?<word>(?:" + QUOTED + "|\\\\.|[^\\s;|&()<>])++)|[;|&()]");
@@ -46,7 +46,7 @@ final class ScriptReader {
     private static final Pattern VARIABLE = Pattern.compile("\\$(?:(\\w++)|\\{(\\w++)(?::?[-=]([^{}]*+)|[^{}]*+)})");
     private static final Pattern ASSIGNMENT = Pattern.compile("(\\w++)=(.*)");
     private static final Pattern DOCUMENT = Pattern.compile("(?<!<)<<-?\\s*+[\"'\\\\]?([A-Za-z_]\\w*+)");
-    private static final Pattern PUNCTUATION = Pattern.compile("[\\s\"'`,;:|&(){}\\[\\]]+");
+    static final Pattern PUNCTUATION = Pattern.compile("[\\s\"'`,;:|&(){}\\[\\]]+");
     private static final Pattern GRAMMAR =
             Pattern.compile("if|then|elif|else|while|until|do|export|local|readonly|declare|[!{]");
     private static final Pattern SHELL = Pattern.compile("(ba|da|a|k|z)?sh");
@@ -57,16 +57,19 @@ final class ScriptReader {
     private static final Pattern TAKES_CODE = Pattern.compile(SHELL + "|eval|trap|su|runuser|ssh|flock|at|xargs");
     private static final Pattern PIPES_CODE =
             Pattern.compile("(?<!\\|)\\|\\s*+(sudo )?(\\S*/)?(" + TAKES_CODE + ")\\b");
-    private static final Pattern PRINTS =
-            Pattern.compile("echo|printf?|puts|wall|mailx?|log|logger|log(ger|ging)?[._](info|warn|error|debug|m)\\w*");
+    private static final Pattern PRINTS = Pattern.compile(
+            "echo|printf?|puts|die|fail|fatal|abort|warn|error|wall|mailx?|log|logger|log(ger|ging)?[._](info|warn|error|debug|m)\\w*");
     private static final Pattern MAILS = Pattern.compile("\\b(mailx?|sendmail|msmtp|wall|logger)\\b");
+    /** A here-document that goes to neither a file nor a pipe. */
+    private static final Pattern SHOWS_DOCUMENT = Pattern.compile("(^|\\s)cat\\s(>&2|[^>|])*+$");
+
     private static final Pattern RUNS_NOTHING =
             Pattern.compile("\\[+|test|cat|e?grep|sed|tee|tail|head|touch|ls|cp|mv|rm|ln|chmod|chown|stat|which");
 
     /** Their call says all. Reading {@code service} would lead to every init script of the host. */
     private static final Pattern NOT_READ = Pattern.compile(".*(bin/service|bin/invoke-rc\\.d|init\\.d/keepalived)");
 
-    /** A check is read before each run, and a monitoring plug-in has thousands of lines. */
+    /** A hook is read before each run, and a monitoring plug-in has thousands of lines. */
     private static final Pattern WORTH_READING = Pattern.compile("(?i)/\\w|\\.sh\\b|force|eepalive");
 
     /** Where administrators put their own units. */
@@ -129,7 +132,7 @@ final class ScriptReader {
                 ? PUNCTUATION.splitAsStream(lines.getFirst()).anyMatch(word -> is(SHELL, name(word)))
                 : !file.toString().matches(".*\\.(py|pl|rb|php|js|lua|ya?ml|json)");
         String documentEnd = "";
-        boolean isMail = false;
+        boolean isMessage = false;
         for (int i = 0; i < lines.size(); i++) {
             String place = file + ":" + (i + 1);
             StringBuilder joined = new StringBuilder(withoutComment(lines.get(i)));
@@ -143,10 +146,11 @@ final class ScriptReader {
                 shellLine(place, line);
                 Matcher document = DOCUMENT.matcher(line);
                 documentEnd = document.find() && text.contains("\n" + document.group(1)) ? document.group(1) : "";
-                isMail = MAILS.matcher(line).find();
+                isMessage = MAILS.matcher(line).find()
+                        || SHOWS_DOCUMENT.matcher(line).find();
             } else if (line.strip().equals(documentEnd)) {
                 documentEnd = "";
-            } else if (!isMail) {
+            } else if (!isMessage) {
                 otherLine(place, line);
             }
         }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -19,6 +20,17 @@ import java.util.stream.Stream;
 public final class ScriptReview {
     /** As the command line, the API and the SDKs write it. */
     private static final Pattern FORCE = Pattern.compile("(?i)force[-_]?new[-_]?cluster(?![\\w.-]|\\W*+(false|0)\\b)");
+
+    /** A quoted text that could be run as a force, unlike a sentence that mentions one. */
+    private static final Pattern FORCE_COMMAND = Pattern.compile("""
+            (^|[;|&(]) \\s*+ ((then|else|do|[A-Z_]++=\\S*+) \\s++){0,8}          # the start of a command
+            ( (\\S*/)?(sudo|ssh|timeout|nohup|flock|nice|env|exec|(ba)?sh) \\s.*  # a wrapper,
+            | (\\S*docker|[$%{]\\S*+) \\s++ (-.*)? swarm \\s++ init \\s.*         # Docker itself,
+            | (swarm\\s++)? init \\s.* | -.* )?                                   # or only its arguments
+            --force-new-cluster (?!\\s++[a-z])                                    # init takes only options
+            """, Pattern.COMMENTS);
+
+    private static final Pattern QUOTED = Pattern.compile(ScriptReader.QUOTED);
 
     /** etcd has an option of the same name. */
     private static final Pattern ETCD = Pattern.compile("etcd");
@@ -73,11 +85,29 @@ public final class ScriptReview {
     }
 
     private static boolean runs(Step step, String words) {
-        return step.kind() != Kind.MESSAGE && String.join(" ", step.words()).contains(words);
+        return step.kind() != Kind.MESSAGE && code(step).contains(words);
+    }
+
+    /** Returns a step's words without the quoted sentences, which any function may take as its message. */
+    private static String code(Step step) {
+        if (step.kind() != Kind.OTHER) {
+            return step.words().stream().filter(word -> !isSentence(word)).collect(Collectors.joining(" "));
+        }
+        String line = QUOTED.matcher(step.line())
+                .replaceAll(quoted ->
+                        isSentence(step.line().substring(quoted.start() + 1, quoted.end() - 1)) ? " " : "$0");
+        return ScriptReader.PUNCTUATION.matcher(line).replaceAll(" ");
+    }
+
+    private static boolean isSentence(String text) {
+        if (!text.contains(" ") || text.contains("ForceNewCluster")) {
+            return false;
+        }
+        return FORCE.matcher(text).find() ? !FORCE_COMMAND.matcher(text).find() : !text.startsWith("docker swarm ");
     }
 
     private static boolean forces(Step step) {
-        String text = String.join(" ", step.words());
+        String text = code(step);
         // What a script prints may be the body of its request.
         return (step.kind() != Kind.MESSAGE || text.contains("ForceNewCluster"))
                 && FORCE.matcher(text).find()

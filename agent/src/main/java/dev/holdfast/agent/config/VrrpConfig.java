@@ -157,4 +157,11 @@ public record VrrpConfig(
             members = List.copyOf(members);
         }
     }
+
+    /** Returns whether any instance uses this tracker. One that is not used never runs. */
+    boolean isTracked(TrackerConfig tracker) {
+        return groupedInstances().stream()
+                .flatMap(instance -> instance.track().of(tracker.kind()).stream())
+                .anyMatch(reference -> reference.name().equals(tracker.name()));
+    }
 }

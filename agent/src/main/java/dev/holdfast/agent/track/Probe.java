@@ -9,7 +9,6 @@ import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** A check that runs repeatedly. Equal probes check the same thing in the same way. */
@@ -49,9 +48,9 @@ sealed interface Probe permits Probe.Configured, InterfaceProbe, SwarmProbe {
     void check(Consumer<ProbeResult> outcome) throws IOException, InterruptedException;
 
     /** Creates the probe for a configured tracker. */
-    static Probe of(TrackerConfig config, BooleanSupplier mayForce) {
+    static Probe of(TrackerConfig config) {
         return switch (config.withoutWeight()) {
-            case ScriptConfig script -> new ScriptProbe(script, mayForce);
+            case ScriptConfig script -> new ScriptProbe(script);
             case CheckConfig check -> new CheckProbe(check);
             case FileConfig file -> new FileProbe(file);
             case ProcessConfig process -> new ProcessProbe(process);

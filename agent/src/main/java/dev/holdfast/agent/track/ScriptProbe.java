@@ -4,14 +4,13 @@ import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
 import dev.holdfast.vrrp.policy.RiseFall;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
  * Runs a script. Reports a result at the timeout even if the kernel can't kill the script, but starts no second copy
  * then.
  */
-record ScriptProbe(ScriptConfig config, BooleanSupplier mayForce) implements Probe.Configured {
+record ScriptProbe(ScriptConfig config) implements Probe.Configured {
     @Override
     public RiseFall.State initialState() {
         return switch (config.init()) {
@@ -27,13 +26,13 @@ record ScriptProbe(ScriptConfig config, BooleanSupplier mayForce) implements Pro
                 config.command(),
                 config.user(),
                 config.writers(),
-                mayForce.getAsBoolean(),
+                // A check that forces was refused when the configuration was loaded.
+                true,
                 config.timeout(),
                 (ScriptResult result) -> outcome.accept(toProbeResult(result)));
     }
 
     private static ProbeResult toProbeResult(ScriptResult result) {
-        return new ProbeResult(
-                !(result instanceof ScriptResult.Unsafe), result.success(), 0, result.describe(), result.explain());
+        return new ProbeResult(result.success(), 0, result.describe(), result.explain());
     }
 }

@@ -16,7 +16,7 @@ final class TrackerThread implements AutoCloseable {
 
     private final Probe probe;
     private final Runnable changed;
-    private RiseFall riseFall;
+    private final RiseFall riseFall;
     private final boolean replacesAnother;
     private final Thread thread;
     private volatile TrackerStatus status;
@@ -109,15 +109,6 @@ final class TrackerThread implements AutoCloseable {
 
     private void record(ProbeResult result) {
         TrackerStatus before = status;
-        if (!result.counts()) {
-            riseFall = new RiseFall(probe.rise(), probe.fall());
-            status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), 0, result.detail());
-            if (!status.equals(before)) {
-                LOG.warn("{} {} is ignored: {}", title(probe.kind()), probe.name(), result.log());
-                changed.run();
-            }
-            return;
-        }
         boolean isNew = riseFall.record(result.success());
         boolean falling = !result.success() && riseFall.state() == RiseFall.State.UP;
         String detail = result.detail() + (falling ? "; DOWN after " + probe.fall() + " failures in a row" : "");

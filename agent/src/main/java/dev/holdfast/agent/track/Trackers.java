@@ -23,7 +23,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +44,7 @@ public final class Trackers implements AutoCloseable {
     private final BiConsumer<String, EffectivePriority> outcome;
     private final InterfaceProbe.Links interfaces = new InterfaceProbe.Links();
     private final LatestSwarmSnapshot swarm;
-    private final BooleanSupplier mayForce;
+
     private final Map<String, EffectivePriority> published = new ConcurrentHashMap<>();
     private Map<Probe, TrackerThread> running = Map.of();
     private List<InstanceConfig> instances = List.of();
@@ -69,11 +68,9 @@ public final class Trackers implements AutoCloseable {
      * @param outcome receives an instance's name and effective priority on each change. Called under a lock to keep the
      *     order, so it must return at once
      * @param swarm the latest Swarm snapshot
-     * @param mayForce whether a script that forces a new Swarm cluster may run now
      */
-    public Trackers(
-            BiConsumer<String, EffectivePriority> outcome, LatestSwarmSnapshot swarm, BooleanSupplier mayForce) {
-        this.mayForce = mayForce;
+    public Trackers(BiConsumer<String, EffectivePriority> outcome, LatestSwarmSnapshot swarm) {
+
         this.outcome = outcome;
         this.swarm = swarm;
     }
@@ -95,9 +92,7 @@ public final class Trackers implements AutoCloseable {
             return;
         }
         Set<String> before = instances.stream().map(InstanceConfig::name).collect(Collectors.toSet());
-        configured = config.trackers().stream()
-                .map(tracker -> Probe.of(tracker, mayForce))
-                .collect(Collectors.toMap(TrackerId::of, probe -> probe));
+        configured = config.trackers().stream().map(Probe::of).collect(Collectors.toMap(TrackerId::of, probe -> probe));
         instances = config.groupedInstances();
         instances.stream()
                 .map(InstanceConfig::name)
@@ -213,7 +208,7 @@ public final class Trackers implements AutoCloseable {
                 TrackerStatus status = tracker(probe(instance, kind, tracked)).status();
                 inDoubt |= kind == TrackerKind.SWARM && status.value() == SwarmProbe.IN_DOUBT;
                 if (status.state() == RiseFall.State.UNKNOWN) {
-                    // Do not wait for a tracker that has run and is ignored.
+                    // Do not wait for a tracker that has run and cannot be read.
                     complete &= !status.detail().isEmpty();
                 } else {
                     states.add(TrackerEffect.state(tracked, status));

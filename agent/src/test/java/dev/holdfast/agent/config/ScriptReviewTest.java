@@ -1,10 +1,12 @@
 package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
+import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.text.ShellWords;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -97,6 +99,23 @@ class ScriptReviewTest {
             -         => echo "run FORCE by hand" | mail root; logger FORCE
             -         => m="try FORCE"~echo "$m"
             -         => FORCE=false
+            -         => false || die "consider FORCE"
+            -         => false || die consider FORCE
+            -         => bail_out "$HOST has no leader, try 'FORCE'"
+            -         => page "FORCE may help"
+            -         => page "docker is sick: FORCE"
+            -         => page "try docker swarm leave --force, then docker swarm init"
+            -         => curl -d '{"text": "consider FORCE"}' http://chat
+            -         => cat >&2 <<E~FORCE~E
+            -         => #!/usr/bin/python3~sys.exit("consider FORCE")
+            -         => #!/usr/bin/python3~raise Sick("no leader on {}, run FORCE".format(host))
+            a:1       => die() { FORCE; }~die "no leader"
+            a:1       => die "forced: $(FORCE)"
+            a:1       => retry "sudo FORCE --advertise-addr x"
+            a:1       => ansible all -a "FORCE"
+            a:2       => cat <<E | sh~FORCE~E
+            a:2       => cat <<E >/tmp/later~FORCE~E
+            a:2       => #!/usr/bin/python3~os.system(f"{DOCKER} swarm init --force-new-cluster")
             -         => etcd --force-new-cluster
             -         => pgrep -f force-new-cluster
             -         => date >> HERE/lib; chmod 700 HERE/d/heal.sh; curl -T HERE/lib x
@@ -219,6 +238,31 @@ class ScriptReviewTest {
                 .asString()
                 .contains("heal.sh:2 forces", "echo (heal.sh:1), touch (heal.sh:3)", "scripts-may-force")
                 .doesNotContain("hunter2");
+    }
+
+    @Test
+    void refusesACheckThatForcesAndNamesItsLine() throws Exception {
+        String config =
+                "vrrp { scripts.s.command = \"HERE/d/heal.sh\", instances.A { interface = lo, virtual-router-id = 1,"
+                        + " addresses = [\"10.0.0.1/8\"], track.scripts = [s] } }";
+        assertThatThrownBy(() -> load(config))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContainingAll("a.conf:1", "forces a new Swarm", "heal.sh:2");
+
+        load(config + "~holdfast.vrrp.scripts-may-force = true");
+        load(config.replace("[s]", "[]"));
+        script("d/heal.sh", "false || die \"consider FORCE\"");
+        load(config);
+    }
+
+    @Test
+    void refusesAForcingCheckInAKeepalivedFile() throws Exception {
+        Path file = Files.writeString(
+                folder.resolve("keepalived.conf"),
+                text(
+                        "vrrp_script s {~script HERE/d/heal.sh~}~"
+                                + "vrrp_instance A {~interface lo~virtual_router_id 1~virtual_ipaddress {~10.0.0.1~}~track_script {~s~}~}"));
+        assertThatThrownBy(() -> ConfigLoader.load(file)).hasMessageContainingAll("keepalived.conf:2", "heal.sh:2");
     }
 
     private LoadedConfig load(String setting) throws Exception {

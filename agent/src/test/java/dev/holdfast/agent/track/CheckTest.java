@@ -53,8 +53,7 @@ class CheckTest {
     private static final Duration SHORT = Duration.ofMillis(300);
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers =
-            new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false), () -> false);
+    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
 
     @AfterEach
     void end() {

@@ -34,8 +34,7 @@ class FileTrackerTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers =
-            new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false), () -> false);
+    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
 
     @AfterEach
     void end() {

@@ -35,8 +35,7 @@ class ProcessTrackerTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers =
-            new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false), () -> false);
+    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
     private final List<Process> started = new ArrayList<>();
     private String name = "";
     private Path program = Path.of("/");

@@ -166,7 +166,7 @@ class SwarmProbeTest {
     private static final class Followed implements AutoCloseable {
         private volatile boolean isInDoubt;
         private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> isInDoubt);
-        private final Trackers trackers = new Trackers((_, _) -> {}, polls, () -> false);
+        private final Trackers trackers = new Trackers((_, _) -> {}, polls);
         private long nanos;
 
         Followed(SwarmTracking tracking) {

@@ -38,8 +38,7 @@ class TrackersTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers =
-            new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false), () -> false);
+    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
 
     @AfterEach
     void end() {
@@ -185,17 +184,15 @@ class TrackersTest {
                 .contains("no user \"nobody-of-that-name\"");
     }
 
-    /** As in keepalived: a fault on all hosts would leave the address nowhere. */
     @Test
-    void aScriptThatMayNotRunAsRootCountsForNothingAndIsNotWaitedFor() throws Exception {
+    void aScriptThatMayNotRunAsRootCountsAsFailed() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "only root is worth an attack");
-        Path program = Files.writeString(folder.resolve("check.sh"), "#!/bin/sh\nexit 1\n");
+        Path program = Files.writeString(folder.resolve("check.sh"), "#!/bin/sh\nexit 0\n");
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
         trackers.apply(config(script("s", program.toString()), new TrackerReference("s", 0, false)));
-        awaitOutcome(new EffectivePriority(100, List.of("script s")));
+        awaitState("s", RiseFall.State.UP);
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxrwxrwx"));
-        awaitOutcome(new EffectivePriority(100, List.of()));
-        awaitState("s", RiseFall.State.UNKNOWN);
+        awaitOutcome(new EffectivePriority(100, List.of("script s")));
         assertThat(trackers.contributions("VI_1").getFirst().tracker().detail())
                 .contains("any user can change " + program);
     }
@@ -354,5 +351,13 @@ class TrackersTest {
         return trackers.contributions(instance).stream()
                 .map(TrackerEffect::tracker)
                 .toList();
+    }
+
+    @Test
+    void aCheckCountsWhateverItsTextSays() {
+        String check = "exit 1; docker swarm init --force-new-cluster";
+        trackers.apply(config(script("s", "/bin/sh", "-c", check), new TrackerReference("s", 0, false)));
+        awaitOutcome(new EffectivePriority(100, List.of("script s")));
+        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail()).isEqualTo("exit status 1");
     }
 }

@@ -54,6 +54,8 @@ public record ConfigFault(FaultReason reason, Position position, String key, Str
         CONFLICT("contradicts another key"),
         /** The same thing configured twice. */
         DUPLICATE("is there twice"),
+        /** A check script that would force a new Swarm cluster while Holdfast heals. */
+        CHECK_FORCES_SWARM("forces a new Swarm cluster"),
         /** A name that refers to nothing. */
         DANGLING_REFERENCE("refers to nothing");
 

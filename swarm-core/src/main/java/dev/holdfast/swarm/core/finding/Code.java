@@ -47,7 +47,7 @@ public enum Code {
     CONFIGURATION(Severity.WARNING, Scope.HOST),
     /** A script forces a new Swarm cluster, which can destroy a healthy one. */
     SCRIPT_FORCES_SWARM(Severity.ERROR, Scope.HOST),
-    /** A script would force a new Swarm cluster, so none of it runs. */
+    /** A hook would force a new Swarm cluster, so none of it runs. */
     SCRIPT_NOT_RUN(Severity.WARNING, Scope.HOST),
     /** A script stops, starts or looks for keepalived, so it no longer does its job. */
     SCRIPT_ADDRESSES_KEEPALIVED(Severity.ERROR, Scope.HOST),
