@@ -168,15 +168,7 @@ public final class Agent {
         this.transitions = new TransitionLog(history::moved, mastership, trackers, this::publish, notifier::rivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engines.apply(transitions);
-        this.addresses = new AddressFollower(
-                trackers,
-                transitions::state,
-                (name, now) -> {
-                    var _ = engine.track(name, now);
-                },
-                name -> {
-                    var _ = engine.handOver(Optional.of(name));
-                });
+        this.addresses = new AddressFollower(trackers, transitions::state, engine);
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
@@ -592,6 +584,7 @@ public final class Agent {
 
     private void followServices(Following latest) {
         addresses.follow(latest).ifPresent(news -> swarm.healer().ifPresent(loop -> loop.tell(news)));
+        peers.publish(latest.report());
     }
 
     private void onPriorityChanged(String instance, EffectivePriority now) {

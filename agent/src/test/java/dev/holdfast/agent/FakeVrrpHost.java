@@ -166,6 +166,11 @@ final class FakeVrrpHost implements VrrpEngineApi {
                 .toList());
     }
 
+    @Override
+    public CompletableFuture<Void> standForElection(String instance) {
+        return CompletableFuture.completedFuture(null);
+    }
+
     /** Whether take-overs were rehearsed before there were instances. */
     volatile boolean rehearsedFirst;
 

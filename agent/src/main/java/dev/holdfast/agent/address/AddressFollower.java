@@ -3,28 +3,32 @@ package dev.holdfast.agent.address;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.track.Trackers;
+import dev.holdfast.agent.vrrp.VrrpEngineApi;
 import dev.holdfast.swarm.core.peer.AllowedAddress;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.Following.Fitness;
 import dev.holdfast.swarm.core.world.Following.Standing;
 import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiConsumer;
+import java.util.Set;
 import java.util.function.BinaryOperator;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,8 +40,11 @@ public final class AddressFollower {
 
     private final Trackers trackers;
     private final Function<InstanceSpec, VrrpState> states;
-    private final BiConsumer<String, EffectivePriority> track;
-    private final Consumer<String> handOver;
+    private final VrrpEngineApi engine;
+    /** The addresses that this host handed over because it could not serve. It may preempt again once it can. */
+    private final Set<String> handedOver = new HashSet<>();
+
+    private List<InterfaceInfo> interfaces = List.of();
     private String self = "";
     private List<Followed> followed = List.of();
     private Map<String, Standing> standings = Map.of();
@@ -46,19 +53,15 @@ public final class AddressFollower {
     private record Followed(
             String address, Serving.Kind kind, @Nullable InstanceSpec instance) {}
 
-    /**
-     * @param track gives a service's router its priority, by its name; must not block
-     * @param handOver starts the hand-over of an instance; must not block
-     */
-    public AddressFollower(
-            Trackers trackers,
-            Function<InstanceSpec, VrrpState> states,
-            BiConsumer<String, EffectivePriority> track,
-            Consumer<String> handOver) {
+    public AddressFollower(Trackers trackers, Function<InstanceSpec, VrrpState> states, VrrpEngineApi engine) {
         this.trackers = trackers;
         this.states = states;
-        this.track = track;
-        this.handOver = handOver;
+        this.engine = engine;
+    }
+
+    /** Takes this host's interfaces, without their virtual addresses. */
+    public synchronized void setInterfaces(List<InterfaceInfo> current) {
+        interfaces = current;
     }
 
     /** Call it as soon as the engine has these routers: a new one must be in FAULT before its first election ends. */
@@ -118,14 +121,17 @@ public final class AddressFollower {
                 }
             }
             if (now.handOver() != null && (old == null || !now.handOver().equals(old.handOver()))) {
-                handOver.accept(one.instance().name());
+                handedOver.add(one.address());
+                var _ = engine.handOver(Optional.of(one.instance().name()));
+            } else if (now.fitness() == Fitness.FIT && handedOver.remove(one.address())) {
+                var _ = engine.standForElection(one.instance().name());
             }
         }
         if (changed) {
             publish();
         }
         List<Serving.Router> routers = followed.stream()
-                .map(one -> new Serving.Router(one.address(), one.kind(), part(one)))
+                .map(one -> new Serving.Router(one.address(), one.kind(), part(one), hostAddress(one)))
                 .toList();
         return routers.equals(latest.routers()) && self.equals(latest.self())
                 ? Optional.empty()
@@ -137,7 +143,7 @@ public final class AddressFollower {
         for (Followed one : followed) {
             InstanceSpec spec = one.instance();
             if (spec != null && one.kind() == Serving.Kind.SERVICE) {
-                track.accept(
+                var _ = engine.track(
                         spec.name(),
                         switch (fitness(one)) {
                             case FIT -> new EffectivePriority(spec.priority(), List.of());
@@ -150,6 +156,33 @@ public final class AddressFollower {
             }
         }
         trackers.follow(configured);
+    }
+
+    private @Nullable String hostAddress(Followed one) {
+        InstanceSpec spec = one.instance();
+        return spec == null
+                ? null
+                : hostAddress(IpAddress.parse(one.address()), spec.interfaceName(), interfaces)
+                        .map(IpAddress::toString)
+                        .orElse(null);
+    }
+
+    /**
+     * Returns this host's address on the interface where the clients of a virtual address arrive. IPv4 is preferred,
+     * because Docker's proxy accepts IPv6 connections even for a dead program.
+     */
+    static Optional<IpAddress> hostAddress(IpAddress virtual, String vrrpInterface, List<InterfaceInfo> interfaces) {
+        Predicate<InterfaceInfo> speaksVrrp = card -> card.name().equals(vrrpInterface);
+        Predicate<InterfaceInfo> inNetwork =
+                card -> card.addresses().stream().anyMatch(own -> own.networkContains(virtual));
+        return Stream.of(speaksVrrp.and(inNetwork), inNetwork, speaksVrrp)
+                .flatMap(choice -> interfaces.stream().filter(choice))
+                .limit(1)
+                .flatMap(card -> card.addresses().stream())
+                .filter(own -> !own.address().isLinkLocal())
+                .min(Comparator.comparing((VipAddress own) -> own.address().family() != IpFamily.IPV4)
+                        .thenComparing(own -> !own.networkContains(virtual)))
+                .map(VipAddress::address);
     }
 
     private Fitness fitness(Followed one) {

@@ -18,8 +18,12 @@ import java.util.stream.Stream;
 public final class ServiceRouters {
     /** No configured instance has a space in its name. */
     private static final String PREFIX = "address ";
-    /** A successor waits for a part of this after a resignation. A shorter one would move addresses whenever a small host stalls. */
+    /** The interval is short because a successor waits for a part of it after a container has crashed. */
     private static final Duration ADVERT_INTERVAL = Duration.ofMillis(200);
+    /** A silent holder gets the same three seconds as with VRRP's defaults, so that a short freeze moves nothing. */
+    private static final int MISSED_ADVERTS = 15;
+    /** The kernel must keep the address for as long as the other hosts wait. */
+    private static final Duration LIFETIME = Duration.ofSeconds(4);
 
     private ServiceRouters() {}
 
@@ -62,16 +66,15 @@ public final class ServiceRouters {
     }
 
     private static InstanceSpec router(InstanceSpec model, IpAddress address, int id) {
+        // A link that needs more patience, such as Wi-Fi, keeps its pace.
+        boolean lossy = model.downTimerAdverts() > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS;
         return InstanceSpec.builder(PREFIX + address, model.interfaceName(), id)
                 .version(VrrpVersion.V3)
                 .family(address.family())
                 .priority(Math.min(model.priority(), RouterSettings.OWNER_PRIORITY - 1))
-                // A link that needs more patience, such as Wi-Fi, keeps its pace.
-                .advertInterval(
-                        model.downTimerAdverts() > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS
-                                ? Duration.ofSeconds(1)
-                                : ADVERT_INTERVAL)
-                .downTimerAdverts(Math.max(model.downTimerAdverts(), RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS))
+                .advertInterval(lossy ? Duration.ofSeconds(1) : ADVERT_INTERVAL)
+                .downTimerAdverts(lossy ? model.downTimerAdverts() : MISSED_ADVERTS)
+                .vipLifetime(LIFETIME)
                 // Each move resets the open connections.
                 .preempt(false)
                 // Without a prefix, the host never takes it as its own source address.

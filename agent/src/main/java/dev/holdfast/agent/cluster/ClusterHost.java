@@ -110,6 +110,8 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
                 apply(config, ENGINE_TIMEOUT);
             }
             followed = list;
+            Set<InetAddress> virtual =
+                    ClusterAdverts.virtualAddresses(config.vrrp().specs());
             cards = NetworkScan.networkCards().stream()
                     .map(card -> new InterfaceInfo(
                             card.index(),
@@ -118,8 +120,11 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
                             card.carrier(),
                             card.addresses().stream()
                                     .filter(own -> !list.allows(own.address().toInetAddress()))
+                                    .filter(own ->
+                                            !virtual.contains(own.address().toInetAddress()))
                                     .toList()))
                     .toList();
+            addresses.setInterfaces(cards);
         } catch (EngineException | IllegalArgumentException e) {
             LOG.warn("Peers: the adverts can't follow the list of members: {}", e.getMessage());
         }
@@ -150,6 +155,11 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
                         .filter(card -> card.carrier() && card.name().equals(spec.interfaceName()))
                         .flatMap(card -> card.addresses().stream())
                         .anyMatch(own -> own.address().family() == spec.family()));
+    }
+
+    @Override
+    public void peerServingChanged() {
+        healer.get().ifPresent(Reconciler::wake);
     }
 
     @Override

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.gate.OwnReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -34,6 +35,7 @@ public final class PeerChannelWiring implements AutoCloseable {
     private final PeerMessenger messenger;
     private final Membership membership;
     private volatile String node = "";
+    private volatile Serving published = Serving.NONE;
 
     /**
      * Closed until the first {@link #apply}.
@@ -78,6 +80,14 @@ public final class PeerChannelWiring implements AutoCloseable {
     /** Reports a requested hand-over; see {@link PeerMessenger#announceHandOver}. */
     public void announceHandOver() {
         messenger.announceHandOver();
+    }
+
+    /** Tells the other agents of a change at once, because clients wait until the address has moved. */
+    public void publish(Serving current) {
+        if (!current.equals(published)) {
+            published = current;
+            messenger.reportNow();
+        }
     }
 
     public PeersStatus peersStatus() {

@@ -92,13 +92,13 @@ public record InitConfigFile(
         if (!isForAllNodes()) {
             return """
 
-                        # A different number on each node. The highest one that is alive has the address.
+                        # A different number on each node. When the address must move, the highest one gets it.
                         priority = %s\
                     """.formatted(priorities.values().iterator().next());
         }
         return """
 
-                    # By host name. The highest one that is alive has the address.
+                    # By host name. When the address must move, the highest one gets it.
                     priorities {
                 %s
                     }\
@@ -163,8 +163,10 @@ public record InitConfigFile(
                     # Once this node is in a Swarm, the address leaves it when Docker is down, or the node is drained or not ready,
                     # or when a published port answers only on other nodes.
                     track.swarm = auto
-                    # A node that comes back takes the address again within seconds. If its services need longer to start:
-                    #preempt-delay = 1m
+
+                    # A node that comes back leaves the address where it is, because each move breaks open connections.
+                    # Write true if it should return to the highest priority, or if your checks have weights.
+                    preempt = false
                 """;
     }
 

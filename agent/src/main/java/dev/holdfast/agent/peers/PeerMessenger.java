@@ -76,6 +76,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private final PeerReports reports = new PeerReports();
 
     private final Set<String> reportsInFlight = ConcurrentHashMap.newKeySet();
+    private final Set<String> reportsDue = ConcurrentHashMap.newKeySet();
     private final Semaphore wake = new Semaphore(0);
     private volatile @Nullable Settings settings;
     private volatile @Nullable PeerChannel channel;
@@ -91,6 +92,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     public interface ThisHost {
         /** Makes the adverts follow the list; {@return this host's entry after that} */
         Member.Details follow(MemberList list);
+
+        /** Called when another agent reports a change in its containers, its routers or its probes. */
+        default void peerServingChanged() {}
 
         /** {@return the hosts whose adverts were accepted last} */
         Set<InetAddress> masters();
@@ -228,7 +232,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             surveyed = cluster;
         }
         connectedNames(states).stream()
-                .filter(name -> !reports.cameWithin(name, JUST_EXCHANGED) || !membership.isKnownTo(name))
+                .filter(name -> reportsDue.contains(name)
+                        || !reports.cameWithin(name, JUST_EXCHANGED)
+                        || !membership.isKnownTo(name))
                 .filter(reportsInFlight::add)
                 .forEach(name -> Thread.startVirtualThread(() -> sendReport(name)));
     }
@@ -288,7 +294,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private void sendReport(String name) {
         try {
             // The answer to its report has carried this agent's. One exchange serves both.
-            if (!reports.cameWithin(name, JUST_EXCHANGED)) {
+            if (reportsDue.remove(name) || !reports.cameWithin(name, JUST_EXCHANGED)) {
                 var _ = report(name, REPORT_TIMEOUT);
             }
             if (!membership.isKnownTo(name)
@@ -298,6 +304,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             }
         } finally {
             reportsInFlight.remove(name);
+            if (reportsDue.contains(name)) {
+                wake.release();
+            }
         }
     }
 
@@ -384,9 +393,24 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 counters.count(PeerRefusal.BAD_NAME);
                 return new PeerReply.NoAnswer("it reported for another agent");
             }
-            reports.recordReport(theirs);
+            recordReport(theirs);
         }
         return reply;
+    }
+
+    private void recordReport(AgentReport report) {
+        if (reports.recordReport(report)) {
+            host.peerServingChanged();
+        }
+    }
+
+    /** Sends this agent's report to all connected agents without waiting for the next round. Never blocks. */
+    public void reportNow() {
+        PeerChannel open = channel;
+        if (open != null) {
+            reportsDue.addAll(connectedNames(open.peers()));
+            wake.release();
+        }
     }
 
     /** Called on a thread of the channel. */
@@ -398,7 +422,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 if (!theirReport.agent().equals(from)) {
                     return PeerCodec.encode(refused(PeerRefusal.BAD_NAME, "a report for another agent"));
                 }
-                reports.recordReport(theirReport);
+                recordReport(theirReport);
             }
             if (request instanceof PeerRequest.Leaving || request instanceof PeerRequest.HandedOver) {
                 reports.recordGoodbye(from, request instanceof PeerRequest.Leaving);

@@ -18,12 +18,15 @@ final class PeerReports {
 
     private final SortedMap<String, Hosts.Host> hosts = new TreeMap<>();
 
-    synchronized void recordReport(AgentReport report) {
+    /** Stores a report, and returns whether the part that addresses depend on has changed. */
+    synchronized boolean recordReport(AgentReport report) {
+        Hosts.Host before = hosts.get(report.agent());
         Moment now = HealClock.system().moment();
         if (hosts.containsKey(report.agent()) || hosts.size() < MAX_AGENTS) {
             hosts.compute(
                     report.agent(), (_, old) -> old == null ? Hosts.Host.of(report, now) : old.reports(report, now));
         }
+        return before != null && !before.report().serving().equals(report.serving());
     }
 
     /** Drops unexpected agents when the table is full, so that invented names can't keep out real agents. */

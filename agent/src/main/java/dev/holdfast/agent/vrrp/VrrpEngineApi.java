@@ -36,6 +36,8 @@ public interface VrrpEngineApi {
 
     CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance);
 
+    CompletableFuture<Void> standForElection(String instance);
+
     void rehearse(int takeOvers);
 
     CompletableFuture<Void> leave(Duration timeout);
@@ -102,6 +104,11 @@ public interface VrrpEngineApi {
             @Override
             public CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance) {
                 return engine.handOver(instance);
+            }
+
+            @Override
+            public CompletableFuture<Void> standForElection(String instance) {
+                return engine.standForElection(instance);
             }
 
             @Override

@@ -186,7 +186,7 @@ class AgentMetricsTest {
                                 .after(new Observation.Routers(
                                         "cube01",
                                         List.of(new Serving.Router(
-                                                "10.0.0.53", Serving.Kind.SERVICE, Serving.Part.OUT)))),
+                                                "10.0.0.53", Serving.Kind.SERVICE, Serving.Part.OUT, null)))),
                         new Question.Services(),
                         new ApiReply.Ok<>(new Workload(List.of(), List.of(), true))))),
                 some.peers(),

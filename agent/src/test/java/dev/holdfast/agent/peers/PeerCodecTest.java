@@ -10,6 +10,7 @@ import dev.holdfast.agent.peers.PeerCodec.UnreadableException;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Secret;
@@ -291,10 +292,15 @@ class PeerCodecTest {
                 .collect(Collectors.toSet());
         var serving = new Serving(
                 Collections.nCopies(
-                        1000, new Serving.Router(address, Serving.Kind.CONFIGURED, Serving.Part.LAST_RESORT)),
-                Collections.nCopies(1000, new Serving.Claim(address, name, false, false, false, Long.MAX_VALUE, ports)),
+                        1000, new Serving.Router(address, Serving.Kind.CONFIGURED, Serving.Part.LAST_RESORT, address)),
+                Collections.nCopies(
+                        1000,
+                        new Serving.Claim(
+                                address, name, false, false, Claimant.State.UNHEALTHY, Long.MAX_VALUE, ports)),
                 ports,
-                Collections.nCopies(2, new Serving.Sighting(name, ports.subList(0, 2 * Serving.MAX_PORTS), List.of())));
+                Collections.nCopies(
+                        Serving.MAX_SIGHTINGS,
+                        new Serving.Sighting(address, ports.subList(0, 2 * Serving.MAX_PORTS), List.of())));
         var dropped = Collections.nCopies(
                 1000, new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.How.CREATED));
         var report = new PeerRequest.Report(new AgentReport(

@@ -72,7 +72,7 @@ final class EngineJson {
             entry(ServiceSpec.class, Set.of("Name", "Labels", "Mode", "TaskTemplate")),
             entry(TaskSpec.class, Set.of("ContainerSpec", "Resources", "RestartPolicy", "Placement", "ForceUpdate")),
             entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts")),
-            entry(LabelledContainer.class, Set.of("Id", "State", "Status", "Labels", "Image", "Created", "Ports")),
+            entry(LabelledContainer.class, Set.of("Id", "State", "Status", "Labels", "Image", "ImageID", "Created", "Ports", "NetworkSettings")),
             entry(SwarmSpec.class, Set.of()),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
             entry(Container.class, Set.of("Id", "State", "Labels", "NetworkSettings", "Mounts")),

@@ -434,7 +434,7 @@ class ReconcilerTest {
             case "rule" -> rig.methods.put("linksDown", _ -> Collections.singletonMap(1, null));
             case "address" ->
                 rig.loop.tell(new Observation.Routers(
-                        "a", List.of(new Serving.Router(null, Serving.Kind.CONFIGURED, Serving.Part.HOLDS))));
+                        "a", List.of(new Serving.Router(null, Serving.Kind.CONFIGURED, Serving.Part.HOLDS, null))));
             default -> beforeTheEngineActs(() -> rig.loop.tell(new Observation.Recorded(null)));
         }
         assertThat(Findings.of(rig.run(40).loseLeader().run(10).loop.round(), "a"))

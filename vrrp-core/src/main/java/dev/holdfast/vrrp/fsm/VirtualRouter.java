@@ -43,6 +43,9 @@ public final class VirtualRouter {
     /** The time from the successor's advert to the release, if no announcement arrives. */
     public static final long ANNOUNCEMENT_TIMEOUT_NANOS = 500_000_000;
 
+    /** Three adverts at the default interval. */
+    private static final long TOLERATED_STALL_NANOS = 3_000_000_000L;
+
     /** No deadline, no preemption planned. */
     private static final long NONE = Long.MAX_VALUE;
 
@@ -555,9 +558,13 @@ public final class VirtualRouter {
         }
     }
 
-    /** The shortest time after which another router takes over. Others may wait for fewer adverts than this one. */
+    /**
+     * The time after which another router may have taken over. Others may wait for fewer adverts than this one, so more
+     * than the RFC's three count only up to {@link #TOLERATED_STALL_NANOS}.
+     */
     private long shortestMasterDownNanos() {
-        return downIntervalNanos(Math.min(settings.downTimerAdverts(), RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS));
+        long standard = downIntervalNanos(RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS);
+        return Math.min(masterDownNanos(), Math.max(standard, TOLERATED_STALL_NANOS));
     }
 
     private void beginHandOver(long now, VrrpState fallbackState) {

@@ -301,8 +301,8 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
     }
 
-    /** Handles a reload with an unchanged spec: after a hand-over, the instance may preempt again. */
-    void reloaded() {
+    /** Lets the instance preempt again after a hand-over. */
+    void standForElection() {
         if (router.obeysAnyMaster()) {
             turn(() -> router.standForElection(now));
         }

@@ -332,7 +332,7 @@ final class InstanceManager {
             } else if (!instance.spec().equals(spec)) {
                 instance.reconfigure(spec);
             } else {
-                instance.reloaded();
+                instance.standForElection();
             }
             instances.put(spec.name(), instance);
         });
@@ -425,6 +425,14 @@ final class InstanceManager {
                     "there is no instance " + name.get() + "; there are: " + String.join(", ", instances.keySet()));
         }
         return all(instance.groupMembers().stream().map(Instance::handOver));
+    }
+
+    /** See {@link VrrpEngine#standForElection}. */
+    void standForElection(String name) {
+        Instance instance = instances.get(name);
+        if (instance != null) {
+            instance.groupMembers().forEach(Instance::standForElection);
+        }
     }
 
     /** Stops every instance, each MASTER with a hand-over. Completes when the last one has stopped. */

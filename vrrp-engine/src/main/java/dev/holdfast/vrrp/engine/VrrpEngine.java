@@ -171,6 +171,11 @@ public final class VrrpEngine implements AutoCloseable {
         return handOvers(() -> manager.handOver(instance));
     }
 
+    /** Lets an instance and its sync group preempt again after {@link #handOver}. An unknown name is ignored. */
+    public CompletableFuture<Void> standForElection(String instance) {
+        return run(() -> manager.standForElection(instance));
+    }
+
     /**
      * Lets each MASTER hand over, then calls {@link #stop}.
      *

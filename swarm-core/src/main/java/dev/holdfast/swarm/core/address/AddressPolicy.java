@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.address;
 
+import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.Serving.Claim;
 import dev.holdfast.swarm.core.peer.Serving.Kind;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -28,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /** From the world to what each instance tracks. It changes nothing in Docker, so it needs no gate, no manager and no quorum. */
 public final class AddressPolicy {
-    /** A better host preempts within this time. One that may not, such as after a hand-over, needs a hand-over. */
-    private static final Duration PREEMPTION = Duration.ofSeconds(6);
+    /** How long the holder waits for the last container to be replaced. A new election would cost three more seconds. */
+    private static final Duration REPLACEMENT = Duration.ofSeconds(5);
     /** Time for a hand-over, and for the reports that show it. */
     private static final Duration BETWEEN_HAND_OVERS = Duration.ofSeconds(5);
 
@@ -85,13 +87,7 @@ public final class AddressPolicy {
             Standing last = before.standings()
                     .getOrDefault(
                             router.address(),
-                            new Standing(
-                                    Fitness.UNPROVEN,
-                                    world.now(),
-                                    "",
-                                    null,
-                                    null,
-                                    PublishedPorts.unknown(world.now())));
+                            new Standing(Fitness.UNPROVEN, "", null, null, PublishedPorts.unknown(world.now())));
             Timed<String> owner = claims.owner(router, last.owner());
             own.addAll(claims.here(router, owner));
             standings.put(router.address(), standing(router, owner, last));
@@ -110,61 +106,73 @@ public final class AddressPolicy {
     private Standing standing(Router router, @Nullable Timed<String> owner, Standing last) {
         List<Claim> here =
                 claims.here(router, owner).stream().filter(Claim::owns).toList();
-        Lag lag = ports.lag(
-                router,
-                owner == null
-                        ? ports.everywhere()
-                        : Serving.limited(here.stream().flatMap(claim -> claim.ports().stream())),
-                last.lag());
-        Verdict verdict = here.stream().anyMatch(Claim::ready)
-                ? byPorts(router, lag, last)
-                : withoutContainer(router, owner, lag, last);
+        State state = Serving.bestState(here.stream());
+        List<Integer> claimed = Serving.limited(here.stream().flatMap(claim -> claim.ports().stream()));
+        Lag lag = ports.lag(router, owner == null ? ports.everywhere() : claimed, state, last.lag());
+        Verdict verdict = byContainers(router, state, claimed, owner, last).orElseGet(() -> byPorts(router, lag));
         Moment now = world.now();
         boolean changed = verdict.fitness() != last.fitness();
         boolean handsOver = verdict.handOver()
                 && router.part() == Part.HOLDS
                 && (changed || last.handOver() == null || !last.handOver().isWithin(BETWEEN_HAND_OVERS, now));
-        return new Standing(
-                verdict.fitness(),
-                changed ? now : last.since(),
-                verdict.why(),
-                handsOver ? now : last.handOver(),
-                owner,
-                lag);
+        return new Standing(verdict.fitness(), verdict.why(), handsOver ? now : last.handOver(), owner, lag);
     }
 
-    private Verdict withoutContainer(Router router, @Nullable Timed<String> owner, Lag lag, Standing last) {
-        boolean readyElsewhere = others.values().stream()
-                .anyMatch(host -> host.isReady(router.address())
-                        && host.part(router.address()).counts());
-        return switch (router.kind()) {
-            case CONFIGURED -> byPorts(router, lag, last);
-            case SHARED ->
-                readyElsewhere && world.answer(new Question.Claimants()).isPresent()
-                        ? new Verdict(Fitness.OUTDONE, "its container is ready only on other hosts", true)
-                        : byPorts(router, lag, last);
-            // The first hand-over does not wait for a report: the successor may have become ready just now.
-            case SERVICE, UNUSABLE ->
-                claims.mayStillServe(router, owner)
-                        ? new Verdict(
-                                Fitness.OUTDONE,
-                                "its container is being stopped, or Docker does not answer",
-                                readyElsewhere || last.fitness() == Fitness.FIT)
-                        : new Verdict(Fitness.UNFIT, "no container is ready", false);
+    /** A container that is not ready gives way only to a better one. Returns empty if the ports decide. */
+    private Optional<Verdict> byContainers(
+            Router router, State state, List<Integer> claimed, @Nullable Timed<String> owner, Standing last) {
+        if (router.kind() == Kind.CONFIGURED || state == State.READY) {
+            return Optional.empty();
+        }
+        if (router.kind() != Kind.SHARED) {
+            // A hand-over also finds a successor whose reports do not arrive.
+            Verdict lastResort = new Verdict(Fitness.OUTDONE, describe(state), last.fitness() == Fitness.FIT);
+            if (state == State.DOWN) {
+                return Optional.of(
+                        awaitsReplacement(router, owner)
+                                ? lastResort
+                                : new Verdict(Fitness.UNFIT, describe(state), false));
+            }
+            if (others.isEmpty()) {
+                return Optional.of(lastResort);
+            }
+        }
+        boolean betterElsewhere = others.values().stream()
+                .anyMatch(host -> host.state(router.address()).isBetterThan(state)
+                        && host.part(router.address()).counts()
+                        && !ports.beats(host, router, claimed));
+        return betterElsewhere && world.answer(new Question.Claimants()).isPresent()
+                ? Optional.of(new Verdict(Fitness.OUTDONE, describe(state), true))
+                : Optional.empty();
+    }
+
+    private boolean awaitsReplacement(Router router, @Nullable Timed<String> owner) {
+        return router.part() == Part.HOLDS
+                && owner != null
+                && owner.seen().isWithin(REPLACEMENT, world.now())
+                && others.values().stream().allMatch(host -> host.part(router.address()) == Part.OUT);
+    }
+
+    private static String describe(State state) {
+        return switch (state) {
+            case READY -> "its container is ready";
+            case STARTING -> "its container has not passed its health check yet";
+            case UNHEALTHY -> "its container fails its health check";
+            case STOPPING -> "its container is being stopped, or Docker does not answer";
+            case MISBOUND -> "its container publishes its main port on another address";
+            case DOWN -> "no container serves the address here";
         };
     }
 
-    private Verdict byPorts(Router router, Lag lag, Standing last) {
-        boolean preempts = router.kind() != Kind.SERVICE;
+    private static Verdict byPorts(Router router, Lag lag) {
         if (!lag.missing().isEmpty()) {
-            boolean overdue = last.fitness() == Fitness.OUTDONE && !last.since().isWithin(PREEMPTION, world.now());
             return new Verdict(
                     Fitness.OUTDONE,
                     "the other hosts get no answer at "
                             + lag.missing().stream().map(port -> "port " + port).collect(Collectors.joining(", ")),
-                    lag.latest() == Comparison.BEHIND && (overdue || !preempts));
+                    lag.latest() == Comparison.BEHIND);
         }
-        return lag.proven() || !preempts
+        return lag.proven() || router.kind() == Kind.SERVICE
                 ? new Verdict(Fitness.FIT, "it can serve", false)
                 : new Verdict(Fitness.UNPROVEN, "its ports have not answered yet", false);
     }

@@ -17,6 +17,7 @@ import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -154,24 +155,28 @@ final class Claims {
                         container.service(),
                         !container.taskId().isEmpty(),
                         owns(container, owner),
-                        engineAnswers
-                                && container.works()
-                                && !container.stopping()
-                                && !ending.contains(container.taskId()),
+                        state(container, router),
                         container.created(),
-                        container.ports()))
+                        container.probedPorts()))
                 .toList();
     }
 
-    /** {@return whether a container that is not ready is still better than none} */
-    boolean mayStillServe(Router router, @Nullable Timed<String> owner) {
-        return wanting(router).anyMatch(container -> container.works() && owns(container, owner));
+    private Claimant.State state(Claimant container, Router router) {
+        if (container.mainPortMissingAt(InetAddress.ofLiteral(router.address())).isPresent()) {
+            return Claimant.State.MISBOUND;
+        }
+        return engineAnswers && !ending.contains(container.taskId())
+                ? container.state()
+                : container.state().atBest(Claimant.State.STOPPING);
     }
 
     private Stream<Claimant> wanting(Router router) {
         return containers.stream()
                 .filter(container -> router.kind() != Kind.CONFIGURED
-                        && Claimant.addressesIn(container.label()).contains(router.address()));
+                        && Claimant.addressesIn(container.label()).contains(router.address())
+                        && !container.inherited()
+                        && container.state() != Claimant.State.DOWN
+                        && container.isReachableAt(InetAddress.ofLiteral(router.address())));
     }
 
     private static boolean owns(Claimant container, @Nullable Timed<String> owner) {

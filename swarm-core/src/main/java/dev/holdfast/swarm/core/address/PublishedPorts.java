@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.address;
 
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.Serving.Part;
@@ -13,7 +14,6 @@ import dev.holdfast.swarm.core.world.Following.Lag;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -26,12 +26,17 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Compares the hosts by their ports. Each is tried by two others, because a port without forwarding still answers its own host. */
+/**
+ * Compares the hosts by their ports: of two hosts, the better one answers on the lowest port on which they differ. Each
+ * host is probed by two others, because a port without forwarding still answers its own host.
+ */
 final class PublishedPorts {
     private static final int OBSERVERS = 2;
-    private static final Duration EVERY = Duration.ofSeconds(3);
+    private static final Duration EVERY = Duration.ofSeconds(1);
+    /** The interval while this host is about to give way, so that it decides on time and with fresh results. */
+    private static final Duration WHILE_FALLING = Duration.ofMillis(200);
     /** Longer than the observers can disagree about a service that has stopped everywhere. */
-    private static final Duration FALL = Duration.ofSeconds(9);
+    private static final Duration FALL = Duration.ofSeconds(2);
     /** A task that keeps crashing must not get the address back each time. */
     private static final Duration RISE = Duration.ofSeconds(30);
     /** If no observer has spoken by then, there is none. */
@@ -70,9 +75,13 @@ final class PublishedPorts {
     }
 
     static Optional<Need> need(World world, Map<String, Serving> others) {
+        boolean falling = world.following().standings().values().stream()
+                .map(Following.Standing::lag)
+                .anyMatch(lag ->
+                        lag.latest() == Comparison.BEHIND && lag.missing().isEmpty());
         return Optional.of(question(world, others))
                 .filter(question -> !question.hosts().isEmpty())
-                .map(question -> new Need(question, EVERY));
+                .map(question -> new Need(question, falling ? WHILE_FALLING : EVERY));
     }
 
     /** This host tries the next ones in the ring of names. */
@@ -82,36 +91,23 @@ final class PublishedPorts {
                 .filter(host -> !host.getValue().routers().isEmpty())
                 .sorted(Comparator.comparing(host -> host.getKey().compareTo(known.self()) < 0))
                 .limit(OBSERVERS)
-                .flatMap(host -> {
-                    Set<Integer> ports = new TreeSet<>(Serving.limited(
-                            host.getValue().claims().stream().flatMap(claim -> claim.ports().stream())));
-                    ports.addAll(Objects.requireNonNullElse(known.ports(), List.of()));
-                    return ports.isEmpty()
-                            ? Stream.empty()
-                            : addressOf(host.getKey(), world)
-                                    .map(address ->
-                                            new Question.OpenPorts.Target(host.getKey(), address, List.copyOf(ports)))
-                                    .stream();
-                })
+                .flatMap(host -> targets(host.getValue(), Objects.requireNonNullElse(known.ports(), List.of())))
                 .toList());
     }
 
-    private static Optional<String> addressOf(String agent, World world) {
-        Stream<InetAddress> inSwarm =
-                world
-                        .hosts()
-                        .named(agent)
-                        .map(host -> AdvertiseAddress.literal(host.report().nodeAddress()))
-                        .stream();
-        Stream<InetAddress> ofChannel = world.hosts().byAddress().entrySet().stream()
-                .filter(entry -> entry.getValue().equals(agent))
-                .map(Map.Entry::getKey)
-                .sorted(Comparator.comparingInt((InetAddress address) -> address.getAddress().length)
-                        .thenComparing(InetAddress::getHostAddress));
-        return Stream.concat(inSwarm, ofChannel)
-                .map(InetAddress::getHostAddress)
-                .filter(address -> !world.following().standings().containsKey(address))
-                .findFirst();
+    /** A host is probed where clients arrive: in the network of each virtual address, which need not be the Swarm's. */
+    private static Stream<Question.OpenPorts.Target> targets(Serving host, List<Integer> everywhere) {
+        Set<Integer> ports = new TreeSet<>(everywhere);
+        ports.addAll(Serving.limited(host.claims().stream().flatMap(claim -> claim.ports().stream())));
+        if (ports.isEmpty()) {
+            return Stream.empty();
+        }
+        return host.routers().stream()
+                .flatMap(router -> Stream.ofNullable(router.hostAddress()))
+                .distinct()
+                .filter(address -> AdvertiseAddress.literal(address) != null)
+                .limit(Serving.MAX_SIGHTINGS / OBSERVERS)
+                .map(address -> new Question.OpenPorts.Target(address, List.copyOf(ports)));
     }
 
     @Nullable
@@ -127,27 +123,32 @@ final class PublishedPorts {
         return new Lag(Comparison.UNKNOWN, now, false, List.of());
     }
 
-    /** @param ports those that count for the address; null if they are not known */
-    Lag lag(Router router, @Nullable List<Integer> ports, Lag before) {
+    /**
+     * Compares this host with those that could have the address.
+     *
+     * @param ports those that count for the address, lowest first; null if they are not known
+     * @param state of this host's container
+     */
+    Lag lag(Router router, @Nullable List<Integer> ports, Claimant.State state, Lag before) {
         Moment now = world.now();
         if (router.part() == Part.OUT) {
             return unknown(now);
         }
         List<Integer> counted = Objects.requireNonNullElse(ports, List.of());
-        String self = world.following().self();
+        String self = router.hostAddress();
         SortedSet<Integer> missing = new TreeSet<>();
         boolean known = ports != null && isSeen(self, ports);
         boolean beatsHolder = false;
-        for (var host : others.entrySet()) {
-            Part part = host.getValue().part(router.address());
-            List<Integer> onlyThere = onlyAt(host.getKey(), self, counted);
-            boolean onlyHere = !onlyAt(self, host.getKey(), counted).isEmpty();
-            // No move may cost a port that answers now.
-            if (part == Part.HOLDS || (part.counts() && !onlyHere)) {
-                missing.addAll(onlyThere);
+        for (Serving host : others.values()) {
+            Part part = host.part(router.address());
+            String other = host.hostAddress(router.address()).orElse(null);
+            if (part.counts() && isBetter(other, self, counted)) {
+                missing.addAll(onlyAt(other, self, counted));
             }
-            known &= part != Part.HOLDS || isSeen(host.getKey(), counted);
-            beatsHolder |= part == Part.HOLDS && onlyHere;
+            if (part == Part.HOLDS) {
+                known &= isSeen(other, counted);
+                beatsHolder |= isBetter(self, other, counted) || state.isBetterThan(host.state(router.address()));
+            }
         }
         boolean nothingToCompare = world.hosts().off()
                 || (ports == null
@@ -167,23 +168,35 @@ final class PublishedPorts {
                 : new Lag(latest, since, before.proven() || missing.isEmpty(), List.copyOf(missing));
     }
 
-    private List<Integer> onlyAt(String one, String other, List<Integer> ports) {
+    /** {@return whether this host's ports are better than another's} */
+    boolean beats(Serving host, Router router, List<Integer> ports) {
+        return isBetter(router.hostAddress(), host.hostAddress(router.address()).orElse(null), ports);
+    }
+
+    private boolean isBetter(@Nullable String one, @Nullable String other, List<Integer> ports) {
+        List<Integer> won = onlyAt(one, other, ports);
+        List<Integer> lost = onlyAt(other, one, ports);
+        return !won.isEmpty() && (lost.isEmpty() || won.getFirst() < lost.getFirst());
+    }
+
+    private List<Integer> onlyAt(@Nullable String one, @Nullable String other, List<Integer> ports) {
         return ports.stream()
                 .filter(port -> answers(one, port) && !answers(other, port) && isSeen(other, List.of(port)))
                 .toList();
     }
 
     /** One observer is enough: the other may be the one with the fault. */
-    private boolean answers(String agent, int port) {
+    private boolean answers(@Nullable String host, int port) {
         return all.stream()
-                .anyMatch(seen -> seen.agent().equals(agent) && seen.answering().contains(port));
+                .anyMatch(seen ->
+                        seen.hostAddress().equals(host) && seen.answering().contains(port));
     }
 
-    private boolean isSeen(String agent, List<Integer> ports) {
+    private boolean isSeen(@Nullable String host, List<Integer> ports) {
         return ports.stream()
-                .allMatch(port -> answers(agent, port)
+                .allMatch(port -> answers(host, port)
                         || all.stream()
-                                .anyMatch(seen -> seen.agent().equals(agent)
+                                .anyMatch(seen -> seen.hostAddress().equals(host)
                                         && seen.silent().contains(port)));
     }
 }

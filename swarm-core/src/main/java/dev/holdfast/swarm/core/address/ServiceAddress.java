@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.address;
 
+import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.Serving.Claim;
 import dev.holdfast.swarm.core.peer.Serving.Kind;
@@ -33,7 +34,7 @@ public record ServiceAddress(String address, String service, List<String> holder
                                 .findFirst()
                                 .orElse(""),
                         names(hosts, host -> host.part(address) == Part.HOLDS),
-                        names(hosts, host -> host.isReady(address))))
+                        names(hosts, host -> host.state(address) == Claimant.State.READY)))
                 .toList();
     }
 

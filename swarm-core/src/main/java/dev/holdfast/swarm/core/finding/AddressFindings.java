@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.finding;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.Serving;
@@ -13,8 +14,11 @@ import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -22,6 +26,9 @@ import java.util.stream.Stream;
 
 /** What is wrong with labels and addresses, and what to write instead. */
 public final class AddressFindings {
+    /** A port is silent for a moment whenever its task is replaced. */
+    private static final Duration SILENT_FOR = Duration.ofSeconds(9);
+
     private AddressFindings() {}
 
     /** {@return the findings} Only a manager with a leader sees the mistakes in a service's own settings. */
@@ -32,7 +39,8 @@ public final class AddressFindings {
                         addresses.stream().flatMap(address -> ofAddress(address, world)),
                         world.following().routers().stream().flatMap(router -> ofRouter(router, world)),
                         world.following().containers().stream()
-                                .flatMap(container -> ofLabel(container.service(), container.label(), allowed)),
+                                .flatMap(container -> ofContainer(
+                                        container, allowed, world.following().self())),
                         world.value(new Question.Services()).stream()
                                 .flatMap(all -> all.services().stream())
                                 .flatMap(service -> ofService(service, allowed)))
@@ -59,7 +67,16 @@ public final class AddressFindings {
                             List.of(
                                     "Give each service its own address in holdfast.address, after: sudo holdfast address allow ADDRESS")));
         }
-        if (one.ready().isEmpty() && !world.timers().started().isWithin(Hosts.PRESENT, world.now())) {
+        State best = Serving.bestState(ServiceAddress.claims(world, address));
+        if (best == State.UNHEALTHY) {
+            found.add(new Finding(
+                    Code.ADDRESS_NOT_SERVED,
+                    address,
+                    "The health check of " + one.service() + " fails on every host. " + address
+                            + " stays on a host where it runs, but clients may get no answer.",
+                    List.of("docker inspect --format '{{json .State.Health}}' CONTAINER   # shows why it fails")));
+        } else if (State.UNHEALTHY.isBetterThan(best)
+                && !world.timers().started().isWithin(Hosts.PRESENT, world.now())) {
             found.add(new Finding(
                     Code.ADDRESS_NOT_SERVED,
                     address,
@@ -87,9 +104,11 @@ public final class AddressFindings {
         }
         return Stream.ofNullable(following.standings().get(router.address()))
                 .filter(standing -> standing.lag().latest() == Following.Comparison.BEHIND
-                        && !standing.lag().missing().isEmpty())
+                        && !standing.lag().missing().isEmpty()
+                        && !standing.lag().since().isWithin(SILENT_FOR, world.now()))
                 .filter(standing -> standing.owner() != null
-                        || isMeantToServe(standing.lag().missing(), world))
+                        ? following.report().state(router.address()) == State.READY
+                        : isMeantToServe(standing.lag().missing(), world))
                 .map(standing -> new Finding(
                         Code.PORTS_SILENT,
                         self,
@@ -113,6 +132,43 @@ public final class AddressFindings {
         return !ids.isEmpty()
                 && world.memory().tasks().services().stream()
                         .noneMatch(service -> ids.contains(service.spec().id()) && service.fits(world.nodeId()));
+    }
+
+    private static Stream<Finding> ofContainer(Claimant container, Set<String> allowed, String host) {
+        String name = container.service();
+        Stream<String> wanted = Claimant.addressesIn(container.label()).stream().filter(allowed::contains);
+        if (container.inherited()) {
+            return wanted.map(address -> new Finding(
+                    Code.ADDRESS_LABEL_MISPLACED,
+                    name,
+                    name + " does not get " + address + ", because its label holdfast.address comes from its image.",
+                    List.of("Build the image without that label. If it should get the address, label the container.")));
+        }
+        return Stream.concat(
+                ofLabel(name, container.label(), allowed),
+                wanted.flatMap(address -> ofBindings(container, address, host).stream()));
+    }
+
+    private static Optional<Finding> ofBindings(Claimant container, String address, String host) {
+        InetAddress literal = InetAddress.ofLiteral(address);
+        Optional<Integer> missing = container.mainPortMissingAt(literal);
+        // Docker takes the ports from a container that stops.
+        if (!container.state().isBetterThan(State.STOPPING)
+                || (missing.isEmpty() && container.isReachableAt(literal))) {
+            return Optional.empty();
+        }
+        String port = missing.map(String::valueOf).orElse("PORT");
+        return Optional.of(new Finding(
+                Code.ADDRESS_NOT_PUBLISHED,
+                container.service(),
+                "Clients can't reach " + container.service() + " on " + host + " at " + address + ": "
+                        + missing.map(number -> "port " + number + " is not").orElse("no port is")
+                        + " published there.",
+                List.of(
+                        container.taskId().isEmpty()
+                                ? "Under ports, write \"" + port + ":TARGET\" with no address in front, or with "
+                                        + address
+                                : "Under ports, write { target: TARGET, published: " + port + ", mode: host }")));
     }
 
     private static Stream<Finding> ofLabel(String service, String label, Set<String> allowed) {

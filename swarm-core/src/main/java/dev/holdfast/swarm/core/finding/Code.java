@@ -100,10 +100,12 @@ public enum Code {
     PORTS_SILENT(Severity.WARNING),
     /** A label names an address that the administrator has not allowed. */
     ADDRESS_NOT_ALLOWED(Severity.WARNING),
-    /** The address label is on the service, and not on its containers. */
+    /** The address label is on the service or the image, and not on the containers. */
     ADDRESS_LABEL_MISPLACED(Severity.WARNING),
     /** A service with its own address has an ingress port. */
     ADDRESS_HIDES_CLIENT(Severity.WARNING),
+    /** A container wants an address, but does not publish its main port there. */
+    ADDRESS_NOT_PUBLISHED(Severity.WARNING),
     /** Two services claim one address. */
     ADDRESS_CLAIMED_TWICE(Severity.WARNING),
     /** No container is ready for an allowed address. */

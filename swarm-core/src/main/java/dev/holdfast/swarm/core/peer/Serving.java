@@ -1,6 +1,9 @@
 package dev.holdfast.swarm.core.peer;
 
+import dev.holdfast.swarm.core.cluster.Claimant;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +20,9 @@ public record Serving(
     public static final int MAX_ADDRESSES = 64;
     /** The limit for the ports that count for one address. */
     public static final int MAX_PORTS = 16;
+
+    /** The limit for the addresses that one host probes. */
+    public static final int MAX_SIGHTINGS = 8;
 
     public Serving {
         routers = routers.stream().limit(MAX_ADDRESSES).toList();
@@ -42,13 +48,34 @@ public record Serving(
                 .orElse(Part.OUT);
     }
 
-    /** {@return whether a container of the address's service is ready here} */
-    public boolean isReady(String address) {
-        return claims.stream().anyMatch(claim -> claim.address().equals(address) && claim.owns() && claim.ready());
+    /** {@return the state of this host's best container for an address} */
+    public Claimant.State state(String address) {
+        return bestState(claims.stream().filter(claim -> claim.address().equals(address)));
     }
 
-    /** A virtual address on one host. */
-    public record Router(String address, Kind kind, Part part) {}
+    /** {@return the best state among the claims of the service that owns the address} */
+    public static Claimant.State bestState(Stream<Claim> claims) {
+        return claims.filter(Claim::owns)
+                .map(Claim::state)
+                .min(Comparator.naturalOrder())
+                .orElse(Claimant.State.DOWN);
+    }
+
+    /** {@return where this host is probed for a virtual address} */
+    public Optional<String> hostAddress(String address) {
+        return routers.stream()
+                .filter(router -> router.address().equals(address))
+                .findFirst()
+                .map(Router::hostAddress);
+    }
+
+    /**
+     * A virtual address on one host.
+     *
+     * @param hostAddress the host's own address in that network; null if it has none
+     */
+    public record Router(
+            String address, Kind kind, Part part, @Nullable String hostAddress) {}
 
     /** Where an address comes from. */
     public enum Kind {
@@ -87,7 +114,7 @@ public record Serving(
             String service,
             boolean inSwarm,
             boolean owns,
-            boolean ready,
+            Claimant.State state,
             long created,
             List<Integer> ports) {
         public Claim {
@@ -100,6 +127,6 @@ public record Serving(
         }
     }
 
-    /** Another host's ports, as this one finds them. */
-    public record Sighting(String agent, List<Integer> answering, List<Integer> silent) {}
+    /** The result of probing one address of another host. */
+    public record Sighting(String hostAddress, List<Integer> answering, List<Integer> silent) {}
 }

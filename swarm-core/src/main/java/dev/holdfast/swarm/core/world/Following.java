@@ -33,21 +33,19 @@ public record Following(
         UNPROVEN,
         /** Another host would do better. It has the lowest priority. */
         OUTDONE,
-        /** No container is ready. It is in FAULT. */
+        /** No container runs. It is in FAULT. */
         UNFIT
     }
 
     /**
      * This host's standing for one address.
      *
-     * @param since since when it has that fitness
      * @param why for people only
      * @param handOver when it last decided to hand the address over
      * @param owner the {@linkplain Serving.Claim#party party} that has the address, and when it was last seen
      */
     public record Standing(
             Fitness fitness,
-            Moment since,
             String why,
             @Nullable Moment handOver,
             @Nullable Timed<String> owner,

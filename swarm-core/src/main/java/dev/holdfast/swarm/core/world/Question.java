@@ -215,7 +215,7 @@ public sealed interface Question<T> {
 
     /** Which TCP ports of other hosts accept a connection from this one. */
     record OpenPorts(List<Target> hosts) implements Question<List<Serving.Sighting>> {
-        /** One agent's host. */
-        public record Target(String agent, String address, List<Integer> ports) {}
+        /** One address of another host. */
+        public record Target(String address, List<Integer> ports) {}
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -25,12 +26,15 @@ import dev.holdfast.swarm.core.peer.Serving.Part;
 import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
+import java.net.InetAddress;
+import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,16 +58,19 @@ class AddressPolicyTest {
         Part part;
         String open = "80 443";
         boolean blind;
+        /** The Swarm has another network, as over a VPN. */
+        final String lanAddress;
 
         Node(String name, int number) {
             this.name = name;
+            lanAddress = "10.0.0.6" + number;
             part = number == 1 ? Part.HOLDS : Part.STANDS_BY;
             scene.engine(new SwarmSnapshot(
                     SwarmState.WORKER,
                     "",
                     null,
                     "m" + number,
-                    "10.0.0." + number,
+                    "100.64.0." + number,
                     List.of(),
                     List.of(),
                     null,
@@ -83,10 +90,15 @@ class AddressPolicyTest {
         }
 
         Serving.Sighting sees(Question.OpenPorts.Target host) {
+            // Over the VPN, every port answers.
+            List<String> open = nodes.stream()
+                    .filter(node -> node.lanAddress.equals(host.address()))
+                    .findFirst()
+                    .map(node -> List.of(node.open.split(" ")))
+                    .orElse(List.of("80", "443"));
             var ports = host.ports().stream()
-                    .collect(Collectors.partitioningBy(
-                            port -> !blind && node(host.agent()).open.contains(port.toString())));
-            return new Serving.Sighting(host.agent(), ports.get(true), ports.get(false));
+                    .collect(Collectors.partitioningBy(port -> !blind && open.contains(port.toString())));
+            return new Serving.Sighting(host.address(), ports.get(true), ports.get(false));
         }
 
         void runs(Claimant... containers) {
@@ -114,7 +126,8 @@ class AddressPolicyTest {
                 nodes.stream()
                         .filter(other -> !other.equals(node))
                         .forEach(other -> scene.hears(OwnReport.of(other.name, other.scene.world())));
-                scene.tell(new Observation.Routers(node.name, List.of(new Serving.Router(VIP, kind, node.part))))
+                scene.tell(new Observation.Routers(
+                                node.name, List.of(new Serving.Router(VIP, kind, node.part, node.lanAddress))))
                         .round();
                 scene.tell(new Observation.Followed(AddressPolicy.follow(scene.world())));
             }
@@ -131,7 +144,16 @@ class AddressPolicyTest {
     }
 
     private static Claimant ready(String service, String task) {
-        return new Claimant(service, task, VIP, true, false, 100, List.of(80));
+        return container(service, task, State.READY, "0.0.0.0:80");
+    }
+
+    private static Claimant container(String service, String task, State state, String published) {
+        List<Claimant.Binding> bindings = Stream.of(published.split(" "))
+                .filter(binding -> !binding.isEmpty())
+                .map(binding -> URI.create("tcp://" + binding))
+                .map(uri -> new Claimant.Binding(InetAddress.ofLiteral(uri.getHost()), uri.getPort(), true))
+                .toList();
+        return new Claimant(service, task, VIP, false, state, 100, true, bindings);
     }
 
     private void allRun(Kind allowed) {
@@ -161,13 +183,17 @@ class AddressPolicyTest {
         -      | -      | -      | FIT FIT FIT
         80     | 80     | 80     | FIT FIT FIT
         80     | 443    | 443    | FIT OUTDONE OUTDONE
+        443    | 80     | 80     | OUTDONE FIT FIT
+        443    | 80     | 443    | OUTDONE FIT OUTDONE
         """)
     void aHostGivesWayOnlyToABetterOne(String atA, String atB, String atC, String expected) {
         a.open = atA;
         b.open = atB;
         c.open = atC;
-        assertThat(pass(8)).isEqualTo("FIT FIT FIT");
-        assertThat(pass(4)).isEqualTo(expected);
+        assertThat(pass(2)).isEqualTo("FIT FIT FIT");
+        assertThat(pass(2)).isEqualTo(expected);
+        assertThat(a.findings()).isEmpty();
+        assertThat(pass(8)).isEqualTo(expected);
         assertThat(a.findings().contains(Code.PORTS_SILENT)).isEqualTo(expected.startsWith("OUTDONE"));
     }
 
@@ -209,12 +235,10 @@ class AddressPolicyTest {
     }
 
     @Test
-    void thePortsOutlastTheQuorumAndAHolderThatNobodyPreemptsHandsOver() {
+    void thePortsOutlastTheQuorumAndTheHolderHandsOverAtOnce() {
         a.scene.engine(SwarmState.NO_LEADER);
         a.open = "";
-        assertThat(pass(12)).startsWith("OUTDONE");
-        assertThat(a.standing().handOver()).isNull();
-        pass(6);
+        assertThat(pass(4)).startsWith("OUTDONE");
         assertThat(a.standing().handOver()).isNotNull();
     }
 
@@ -254,14 +278,17 @@ class AddressPolicyTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SERVICE, true, false, FIT",
-        "SERVICE, false, false, UNFIT",
-        "SERVICE, true, true, OUTDONE",
-        "SHARED, false, false, OUTDONE"
+        "SERVICE, READY, FIT",
+        "SERVICE, DOWN, UNFIT",
+        "SERVICE, STARTING, OUTDONE",
+        "SERVICE, UNHEALTHY, OUTDONE",
+        "SERVICE, STOPPING, OUTDONE",
+        "SHARED, DOWN, OUTDONE",
+        "SHARED, UNHEALTHY, OUTDONE"
     })
-    void theContainerDecidesAtOnce(Kind allowed, boolean works, boolean stopping, String expected) {
+    void theContainerDecidesAtOnce(Kind allowed, State state, String expected) {
         allRun(allowed);
-        a.runs(new Claimant("web", "a", VIP, works, stopping, 100, List.of()));
+        a.runs(container("web", "a", state, "0.0.0.0:80"));
         assertThat(pass(1)).isEqualTo(expected + " FIT FIT");
         assertThat(a.standing().handOver() != null).isEqualTo(expected.equals("OUTDONE"));
     }
@@ -315,7 +342,7 @@ class AddressPolicyTest {
     void aSecondServiceGetsTheAddressOnlyWhenTheFirstIsGone() {
         allRun(Kind.SERVICE);
         c.scene.restart();
-        c.runs(new Claimant("other", "c", VIP, true, false, 1, List.of()));
+        c.runs(new Claimant("other", "c", VIP, false, State.READY, 1, false, List.of()));
         assertThat(pass(60)).isEqualTo("FIT FIT UNFIT");
         assertThat(a.findings()).containsExactly(Code.ADDRESS_CLAIMED_TWICE);
         a.runs();
@@ -351,5 +378,84 @@ class AddressPolicyTest {
         b.runs(ready("web", "b"));
         assertThat(pass(15)).isEqualTo("FIT FIT FIT");
         assertThat(b.findings()).containsExactly(Code.ADDRESS_NOT_ALLOWED);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        # both containers were recreated
+        SERVICE | DOWN      | 80 | STARTING  | UNFIT FIT
+        SERVICE | STOPPING  | 80 | STARTING  | OUTDONE FIT
+        SERVICE | STARTING  | 80 | STARTING  | FIT FIT
+        SHARED  | DOWN      | 80 | STARTING  | OUTDONE FIT
+        # the health check is broken everywhere
+        SERVICE | UNHEALTHY | 80 | UNHEALTHY | FIT FIT
+        SERVICE | UNHEALTHY | 80 | DOWN      | FIT UNFIT
+        SERVICE | UNHEALTHY | 80 | STARTING  | OUTDONE FIT
+        # a port that answers counts for more than Docker's last health check
+        SERVICE | UNHEALTHY | -  | UNHEALTHY | OUTDONE FIT
+        SERVICE | READY     | -  | STARTING  | OUTDONE FIT
+        """)
+    void aRunningContainerIsTheLastResort(Kind allowed, State atA, String openAtA, State atB, String expected) {
+        allRun(allowed);
+        a.runs(container("web", "a", atA, "0.0.0.0:80"));
+        a.open = openAtA;
+        b.runs(container("web", "b", atB, "0.0.0.0:80"));
+        c.runs();
+        assertThat(pass(4)).startsWith(expected);
+        assertThat(pass(60)).startsWith(expected);
+    }
+
+    @Test
+    void reportsAHealthCheckThatFailsEverywhereButNotOneThatIsPending() {
+        allRun(Kind.SERVICE);
+        nodes.forEach(node -> node.runs(container("web", node.name, State.STARTING, "0.0.0.0:80")));
+        pass(30);
+        assertThat(a.findings()).isEmpty();
+        nodes.forEach(node -> node.runs(container("web", node.name, State.UNHEALTHY, "0.0.0.0:80")));
+        pass(2);
+        assertThat(AddressFindings.of(a.scene.world()))
+                .singleElement()
+                .asString()
+                .contains("health check of web");
+    }
+
+    @Test
+    void theHolderWaitsBrieflyForTheLastContainerToBeReplaced() {
+        allRun(Kind.SERVICE);
+        nodes.forEach(Node::runs);
+        b.part = Part.OUT;
+        c.part = Part.OUT;
+        assertThat(pass(4)).isEqualTo("OUTDONE UNFIT UNFIT");
+        assertThat(pass(4)).isEqualTo("UNFIT UNFIT UNFIT");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        10.0.0.61:80              | UNFIT
+        127.0.0.1:80              | UNFIT
+        [::]:80                   | UNFIT
+        ''                        | UNFIT
+        10.0.0.61:53 0.0.0.0:80   | OUTDONE
+        10.0.0.70:80              | FIT
+        10.0.0.61:22 10.0.0.70:80 | FIT
+        127.0.0.1:22 0.0.0.0:80   | FIT
+        0.0.0.0:80 10.0.0.61:9100 | FIT
+        """)
+    void aContainerIsReadyOnlyIfClientsReachItAtTheAddress(String published, String expected) {
+        allRun(Kind.SERVICE);
+        a.runs(container("web", "a", State.READY, published));
+        assertThat(pass(30)).isEqualTo(expected + " FIT FIT");
+        boolean ready = expected.equals("FIT");
+        assertThat(ServiceAddress.all(b.scene.world()).getFirst().ready().contains("a"))
+                .isEqualTo(ready);
+        assertThat(a.findings()).isEqualTo(ready ? List.of() : List.of(Code.ADDRESS_NOT_PUBLISHED));
+    }
+
+    @Test
+    void aLabelFromTheImageClaimsNothing() {
+        allRun(Kind.SERVICE);
+        a.runs(new Claimant("web", "a", VIP + ",10.0.0.1", true, State.READY, 1, false, List.of()));
+        assertThat(pass(1)).isEqualTo("UNFIT FIT FIT");
+        assertThat(a.findings()).containsExactly(Code.ADDRESS_LABEL_MISPLACED);
     }
 }

@@ -1,6 +1,7 @@
 package dev.holdfast.vrrp.engine.host;
 
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.TimerMath;
 
 /**
@@ -41,7 +42,9 @@ final class VipLifetime {
     private static long renewAfterNanos(InstanceSpec spec) {
         long lifetimeNanos = spec.vipLifetime().toNanos();
         long masterDownNanos = TimerMath.masterDownNanos(
-                spec.version(), spec.priority(), spec.advertInterval().toNanos());
+                        spec.version(), spec.priority(), spec.advertInterval().toNanos())
+                + (spec.downTimerAdverts() - RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS)
+                        * spec.advertInterval().toNanos();
         return Math.clamp(lifetimeNanos - 3 * masterDownNanos, lifetimeNanos / 3, lifetimeNanos * 2 / 3);
     }
 }

@@ -1,0 +1,37 @@
+package dev.holdfast.agent.address;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AddressFollowerTest {
+    private static final List<InterfaceInfo> INTERFACES = List.of(
+            card("wg0", "100.64.0.1/10"),
+            card("wlan0", "10.0.0.9/24"),
+            card("eth0", "192.168.1.2/24", "10.0.0.60/24", "fd00::60/64"),
+            card("eth1", "fe80::1/64", "fd01::60/64"));
+
+    private static InterfaceInfo card(String name, String... addresses) {
+        return new InterfaceInfo(
+                1, name, true, true, Stream.of(addresses).map(VipAddress::parse).toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.0.70, eth0, 10.0.0.60",
+        "192.168.1.70, wg0, 192.168.1.2",
+        "203.0.113.1, eth0, 192.168.1.2",
+        "fd00::70, eth0, 192.168.1.2",
+        "fd01::70, eth1, fd01::60"
+    })
+    void aHostIsProbedWhereClientsArrive(String virtual, String vrrpInterface, String expected) {
+        assertThat(AddressFollower.hostAddress(IpAddress.parse(virtual), vrrpInterface, INTERFACES))
+                .contains(IpAddress.parse(expected));
+    }
+}
