@@ -58,13 +58,14 @@ public final class Examples {
                 .forEach(ProcessHandle::destroyForcibly);
     }
 
-    private static void makeImage(Dockerd engine, String program, String image, String options) {
+    static void makeImage(Dockerd engine, String program, String image, String options) {
         shell(engine, """
             cp -a engine/root %1$s && cd %1$s
             program=$(PATH=$PATH:/usr/sbin:%4$s command -v %1$s)
             cp "$program" bin
             cp -L --parents $(ldd "$program" | grep -o '/[^ ]*') .
             ln -s busybox bin/wget
+            ln -sf busybox bin/test
             mkdir -p etc run var/run var/log/nginx var/lib/nginx
             printf 'root:x:0:0::/:\\nnobody:x:65534:65534::/:\\n' >etc/passwd
             printf 'root:x:0:\\nnogroup:x:65534:\\n' >etc/group
@@ -72,12 +73,12 @@ public final class Examples {
             """.formatted(program, image, options, file("lab/target/nginx/usr/sbin")));
     }
 
-    private static void shell(Dockerd engine, String script) {
+    static void shell(Dockerd engine, String script) {
         engine.host().exec(LIMIT, "env", "DOCKER_HOST=" + engine.url(), "ADDRESS=" + ADDRESS, "sh", "-ec", script);
     }
 
     /** Tests run in the module's folder, the bench in the clone's. */
-    private static Path file(String name) {
+    static Path file(String name) {
         return Path.of(Files.isDirectory(Path.of("examples")) ? "." : "..", name)
                 .toAbsolutePath();
     }

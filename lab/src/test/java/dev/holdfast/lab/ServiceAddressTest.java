@@ -77,7 +77,7 @@ class ServiceAddressTest {
             engine.docker(
                     "run",
                     "-d",
-                    "--name=app",
+                    "--name=app", "--network=host",
                     "--label=holdfast.address=" + address,
                     "--stop-signal=SIGUSR1",
                     "--health-cmd=test ! -e /sick",
@@ -132,7 +132,7 @@ class ServiceAddressTest {
         List<AgentProcess> agents = site.startAgents();
         Dockerd manager = site.engines().getFirst();
         Swarm.createWebService(
-                manager, "rival", List.of("--mode", "global", "--container-label", "holdfast.address=" + ADDRESS));
+                manager, "rival", List.of("--mode", "global", "--publish=published=81,target=80,mode=host", "--container-label", "holdfast.address=" + ADDRESS));
         Swarm.createWebService(manager, "slip", List.of("--replicas", "0", "--label", "holdfast.address=" + ADDRESS));
         awaitStatus(agents.getFirst(), "address-claimed-twice");
         awaitStatus(agents.getFirst(), "address-label-misplaced");
@@ -172,13 +172,19 @@ class ServiceAddressTest {
         Host worker = cluster.workers().getFirst().host();
         Swarm.createWebService(manager, "page", Swarm.AT_PORT_80_OF_EACH_HOST);
         AgentCluster joined = new AgentCluster();
-        AgentProcess preferred = joined.add(manager, "");
+        AgentProcess preferred = joined.add(manager, "holdfast.vrrp.instances.VI_1.preempt = true");
         joined.add(cluster.workers().getFirst(), "");
         lab.awaitSoleHolder(manager.host(), VIP, SOON);
 
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=0");
         lab.awaitSoleHolder(worker, VIP, SOON);
         awaitStatus(preferred, "port 80");
+
+        // Its hand-over must not keep it from preempting once it has recovered.
+        manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=1");
+        lab.awaitSoleHolder(manager.host(), VIP, SOON);
+        manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=0");
+        lab.awaitSoleHolder(worker, VIP, SOON);
 
         preferred.terminate();
         preferred.restart();

@@ -86,7 +86,14 @@ record ServiceAddress() implements Figure {
     private static Supplier<ShortRequests.Tally> startKeepalived(NginxSite site) {
         List<Host> hosts = SwarmCluster.hosts(site.engines());
         Map<Host, Keepalived> running = new HashMap<>();
-        Consumer<Host> start = host -> running.put(host, Keepalived.launch(host, """
+        Consumer<Host> start = host -> running.put(host, keepalived(host, hosts.indexOf(host), Examples.ADDRESS));
+        hosts.forEach(start);
+        return () -> site.reboot(host -> Objects.requireNonNull(running.get(host)).stop(), start);
+    }
+
+    /** Starts keepalived with a check of port 80. Rank 0 has the highest priority. */
+    static Keepalived keepalived(Host host, int rank, String address) {
+        return Keepalived.launch(host, """
             global_defs {
               script_user root
             }
@@ -108,9 +115,6 @@ record ServiceAddress() implements Figure {
               }
             }
             """.formatted(
-                        host.interfaceName(), 100 - 10 * hosts.indexOf(host), Examples.ADDRESS)));
-        hosts.forEach(start);
-        return () ->
-                site.reboot(host -> Objects.requireNonNull(running.get(host)).stop(), start);
-    }
+                        host.interfaceName(), 100 - 10 * rank, address));
+}
 }

@@ -46,7 +46,7 @@ enum Suite {
                         new ManagersLost(3, 2),
                         new ShopOutage(ShopEvent.TWO_OFF),
                         new ShopOutage(ShopEvent.PARTITION));
-            case ADDRESS -> List.of(new ServiceAddress());
+            case ADDRESS -> List.of(new ServiceAddress(), new AddressEvents());
         };
     }
 

@@ -1,0 +1,171 @@
+package dev.holdfast.lab.bench;
+
+import dev.holdfast.lab.WebSwarm;
+import dev.holdfast.lab.SwarmCluster;
+import dev.holdfast.lab.ShortRequests;
+import dev.holdfast.lab.Link;
+import dev.holdfast.lab.LabProcess;
+import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.Host;
+import dev.holdfast.lab.Examples;
+import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.AgentProcess;
+import dev.holdfast.lab.AgentCluster;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.List;
+import java.time.Duration;
+
+/** Measures everyday events in which an address must stay where it is, or leave a host that only looks healthy. */
+record AddressEvents() implements Figure {
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
+    @Override
+    public String key() {
+        return "address-events";
+    }
+
+    @Override
+    public String title() {
+        return "everyday events, 200 short requests a second; keepalived checks every 2 s, fall 2, nopreempt";
+    }
+
+    @Override
+    public List<Metric> metrics() {
+        Goal noWorse = new Goal.ShareOfTheirs(1);
+        return List.of(
+                new Metric("recreated", "both containers recreated: longest wait", "ms", noWorse),
+                new Metric("check-broken", "health check broken everywhere: longest wait", "s", noWorse),
+                new Metric("dead-port", "dead port beside an exporter: served again, p50", "ms", noWorse),
+                new Metric("freeze", "freezes of 1.5 s: moves", "", noWorse),
+                new Metric("cable", "a cable returns: moves", "", noWorse));
+    }
+
+    @Override
+    public Map<String, Reading> measure(Contender contender, Plan plan) {
+        Map<String, Reading> readings = new HashMap<>(ofContainers(contender, plan));
+        readings.putAll(ofSwarm(contender, plan));
+        return readings;
+    }
+
+    /** Two hosts without a Swarm share an address that follows a label. */
+    private static Map<String, Reading> ofContainers(Contender contender, Plan plan) {
+        try (Lab lab = Lab.create("bench")) {
+            List<Dockerd> engines = List.of(Dockerd.start(lab.host("a"), lab), Dockerd.start(lab.host("b"), lab));
+            engines.forEach(engine -> runContainer(engine, "3s"));
+            Site site = Site.start(lab, lab.gateway(), engines, contender, Examples.ADDRESS);
+            engines.forEach(Examples::awaitHealthy);
+
+            Reading freeze = site.movesDuring(() -> {
+                for (int i = 0; i < plan.handOvers(); i++) {
+                    LabProcess router = site.routers().get(engines.indexOf(site.holder()));
+                    router.signalAll("STOP");
+                    pass(Duration.ofMillis(1500));
+                    router.signalAll("CONT");
+                    pass(Duration.ofSeconds(3));
+                }
+            });
+            ShortRequests.Tally broken = site.client().during(() -> {
+                engines.forEach(engine -> engine.docker("exec", "app", "busybox", "touch", "/sick"));
+                pass(Duration.ofSeconds(20));
+            });
+            engines.forEach(engine -> engine.docker("exec", "app", "busybox", "rm", "/sick"));
+            engines.forEach(Examples::awaitHealthy);
+            ShortRequests.Tally recreated = site.client().during(() -> {
+                for (Dockerd engine : site.holder().equals(engines.getFirst()) ? engines : engines.reversed()) {
+                    engine.docker("rm", "-f", "app");
+                    runContainer(engine, "30s");
+                    pass(Duration.ofSeconds(10));
+                }
+            });
+            return Map.of(
+                    "freeze", freeze,
+                    // Without an outage, the milliseconds would only compare the machine's noise.
+                    "check-broken", Reading.of((double) Math.round(broken.longestGap().toMillis() / 1000.0)).noting(describe(broken)),
+                    "recreated", Reading.of((double) recreated.longestGap().toMillis()));
+        }
+    }
+
+    private static void runContainer(Dockerd engine, String healthInterval) {
+        engine.docker("run", "-d", "--name=app", "--publish=80:80", "--stop-signal=KILL",
+                "--label=holdfast.address=" + Examples.ADDRESS,
+                "--health-cmd=test ! -e /sick", "--health-interval=" + healthInterval,
+                Dockerd.IMAGE, "/bin/sh", "-c", "hostname >/index.html; exec httpd -f -h /");
+    }
+
+    /** Three managers share the address from init. */
+    private static Map<String, Reading> ofSwarm(Contender contender, Plan plan) {
+        try (Lab lab = Lab.create("bench")) {
+            SwarmCluster cluster = SwarmCluster.start(lab, 3, 0);
+            WebSwarm web = new WebSwarm(cluster.engines(), cluster.gateway());
+            Site site = Site.start(lab, cluster.gateway(), cluster.engines(), contender, AgentCluster.VIP);
+            List<Double> gaps = new ArrayList<>();
+            // An even number of moves brings the address back to the host with the highest priority.
+            for (int i = 0; i < 2 * plan.handOvers(); i++) {
+                Dockerd holder = site.holder();
+                web.exporterOnlyOn(holder);
+                gaps.add((double) site.client().during(() -> web.stopListening(holder)).longestGap().toMillis());
+                web.listen(holder);
+                pass(Duration.ofSeconds(5));
+            }
+            cluster.managers().getFirst().docker("service", "rm", "exporter");
+            Link cable = site.holder().host().link();
+            cable.unplug();
+            pass(Duration.ofSeconds(25));
+            Reading returned = site.movesDuring(() -> {
+                cable.plug();
+                pass(Duration.ofSeconds(40));
+            });
+            return Map.of("dead-port", Reading.of(Percentiles.of(gaps, 50), gaps), "cable", returned);
+        }
+    }
+
+    private static void pass(Duration time) {
+        Await.holdsFor("the event to run its course", time, () -> true);
+    }
+
+    private static String describe(ShortRequests.Tally tally) {
+        return tally.failed() + " failed, longest wait " + tally.longestGap().toMillis() + " ms";
+    }
+
+    /** One contender on each engine's host, and a client of their address. */
+    private record Site(List<Dockerd> engines, List<LabProcess> routers, String address, ShortRequests client) {
+        static Site start(Lab lab, Host clientHost, List<Dockerd> engines, Contender contender, String address) {
+            AgentCluster joined = new AgentCluster();
+            List<LabProcess> routers = new ArrayList<>();
+            for (Dockerd engine : engines) {
+                if (contender == Contender.HOLDFAST) {
+                    AgentProcess agent = joined.add(engine, "");
+                    if (routers.isEmpty() && !address.equals(AgentCluster.VIP)) {
+                        agent.command("address", "allow", address);
+                    }
+                    routers.add(agent.process());
+                } else {
+                    routers.add(ServiceAddress.keepalived(engine.host(), routers.size(), address).process());
+                }
+                lab.awaitSoleHolder(engines.getFirst().host(), address, LIMIT);
+            }
+            ShortRequests client = new ShortRequests(clientHost, address);
+            lab.closeWithLab(client);
+            return new Site(engines, routers, address, client);
+        }
+
+        Dockerd holder() {
+            return Await.value("a holder", LIMIT, () -> engines.stream()
+                    .filter(engine -> engine.host().holds(address)).findFirst().orElse(null));
+        }
+
+        Reading movesDuring(Runnable event) {
+            long before = takeOvers();
+            ShortRequests.Tally tally = client.during(event);
+            return Reading.of((double) (takeOvers() - before)).noting(describe(tally));
+        }
+
+        private long takeOvers() {
+            return routers.stream().flatMap(router -> router.lines().stream())
+                    .filter(line -> line.text().contains("Entering MASTER STATE")).count();
+        }
+    }
+}

@@ -1,0 +1,219 @@
+package dev.holdfast.lab;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
+import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
+import java.time.Duration;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.net.Socket;
+import java.io.IOException;
+import static dev.holdfast.lab.AgentCluster.VIP;
+import static dev.holdfast.lab.Examples.ADDRESS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Set-ups from public bug reports, on two hosts with the configuration that init and join write. */
+@EndToEnd
+@Tag("soak")
+class AddressCasesTest {
+    private static final Duration SOON = Duration.ofSeconds(90);
+    /** This is well below the 30 s until Docker's first health check. */
+    private static final Duration PROMPTLY = Duration.ofSeconds(8);
+
+    private final AgentCluster joined = new AgentCluster();
+    private Lab lab;
+    private Host client;
+    private Dockerd a;
+    private Dockerd b;
+    private AgentProcess first;
+    private AgentProcess second;
+
+    private void start(Lab created) {
+        lab = created;
+        client = lab.gateway();
+        a = Dockerd.launch(lab.host("a"), lab);
+        b = Dockerd.launch(lab.host("b"), lab);
+        a.awaitReady();
+        b.awaitReady();
+        first = joined.add(a, "");
+        lab.awaitSoleHolder(a.host(), VIP, SOON);
+        second = joined.add(b, "");
+    }
+
+    private void startForDns(Lab created) {
+        start(created);
+        first.command("address", "allow", ADDRESS);
+        List.of(a, b).forEach(engine -> Examples.makeImage(engine, "dnsmasq", "example-dnsmasq", ""));
+    }
+
+    private String file(String name) throws IOException {
+        return Files.readString(Path.of("src/test/resources/addresses", name + ".yml"))
+                .replace("10.0.0.53", ADDRESS)
+                .replace("10.0.0.60", a.host().address())
+                .replace("image: busybox", "image: " + Dockerd.IMAGE);
+    }
+
+    private static void up(Dockerd engine, String file) {
+        engine.host().write("compose.yml", file);
+        compose(engine, "up -d --force-recreate dns");
+    }
+
+    private static void compose(Dockerd engine, String arguments) {
+        Examples.shell(engine, "docker-compose -f compose.yml " + arguments);
+    }
+
+    private boolean resolves() {
+        return client.succeeds("busybox", "nslookup", "-type=a", "nas.home.arpa.", ADDRESS);
+    }
+
+    private void awaitStatus(String text) {
+        Await.until(text + " in the status", SOON, () -> first.cluster().toString().contains(text));
+    }
+
+    private void awaitBothReady() {
+        Await.until("two ready hosts", SOON,
+                () -> second.metric("holdfast_address_ready_hosts", "address", ADDRESS, "service", "dns") == 2);
+    }
+
+    @Test
+    void aRunningContainerHoldsTheAddressWhileNoneIsHealthy(Lab lab) throws IOException {
+        startForDns(lab);
+        up(a, file("check_broken_everywhere"));
+        up(b, file("check_broken_everywhere"));
+        awaitBothReady();
+        List.of(a, b).forEach(engine -> compose(engine, "exec -T dns busybox sh -c 'mkdir -p /tmp; touch /tmp/sick'"));
+        awaitStatus("The health check of dns fails on every host");
+        Await.holdsFor("the address answers", PROMPTLY, this::resolves);
+
+        up(a, file("both_recreated"));
+        up(b, file("both_recreated"));
+        lab.awaitSoleHolder(a.host(), ADDRESS, PROMPTLY);
+        assertThat(resolves()).isTrue();
+        assertThat(a.docker("ps")).contains("health: starting");
+    }
+
+    @Test
+    void aShortFreezeAndAReturningCableMoveNothing(Lab lab) throws IOException {
+        startForDns(lab);
+        up(a, file("short_freeze"));
+        lab.awaitSoleHolder(a.host(), ADDRESS, SOON);
+        up(b, file("short_freeze"));
+        awaitBothReady();
+        for (int i = 0; i < 3; i++) {
+            a.host().exec("sh", "-c", "kill -STOP $0; sleep 1.5; kill -CONT $0", Long.toString(first.process().pid()));
+            Await.holdsFor("the address stays", Duration.ofSeconds(2), () -> a.host().holds(ADDRESS));
+        }
+        assertThat(second.log()).doesNotContain("Entering MASTER");
+
+        a.host().link().unplug();
+        lab.awaitSoleHolder(b.host(), VIP, SOON);
+        lab.awaitSoleHolder(b.host(), ADDRESS, SOON);
+        a.host().link().plug();
+        Await.holdsFor("the addresses stay away", Duration.ofSeconds(20),
+                () -> !a.host().holds(VIP) && !a.host().holds(ADDRESS));
+    }
+
+    @Test
+    void onlyAContainerThatClientsReachClaimsTheAddress(Lab lab) throws IOException {
+        startForDns(lab);
+        up(a, file("ports_on_own_address"));
+        Examples.shell(b, "tar -cC engine/root . | docker import -c 'LABEL holdfast.address=" + ADDRESS + "' - labelled");
+        b.docker("run", "-d", "--publish=80:80", "--stop-signal=KILL", "labelled", "/bin/busybox", "httpd", "-f");
+        awaitStatus("port 53 is not published there");
+        awaitStatus("comes from its image");
+        Await.holdsFor("nobody holds the address", PROMPTLY, () -> lab.holders(ADDRESS).isEmpty());
+
+        // The DNS how-to gives this form, so that containers on the holder get their answers over UDP.
+        b.host().exec("sysctl", "-w", "net.ipv4.ip_nonlocal_bind=1");
+        up(b, file("container_asks_address")
+                .replace("\"53:53", "\"" + ADDRESS + ":53:53")
+                .replace("[nslookup,", "[nslookup, -type=a,"));
+        lab.awaitSoleHolder(b.host(), ADDRESS, SOON);
+        assertThat(resolves()).isTrue();
+        compose(b, "run -T --rm app");
+    }
+
+    @Test
+    void theAddressLeavesADeadMainPortWhileTheSwarmIsOnAnotherNetwork(Lab lab) {
+        start(lab);
+        a.host().attach("vpn0", "10.78.0.1/24");
+        b.host().attach("vpn0", "10.78.0.2/24");
+        // Both networks share the lab's switch, so each interface must answer ARP only for itself.
+        List.of(a, b).forEach(engine -> engine.host().exec("sysctl", "-w", "net.ipv4.conf.all.arp_ignore=1"));
+        a.docker("swarm", "init", "--advertise-addr", "10.78.0.1");
+        b.docker("swarm", "join", "--token", a.docker("swarm", "join-token", "-q", "worker"), "10.78.0.1");
+        WebSwarm web = new WebSwarm(List.of(a, b), client);
+        web.exporterOnlyOn(a);
+        lab.awaitSoleHolder(a.host(), VIP, SOON);
+
+        web.stopListening(a);
+        lab.awaitSoleHolder(b.host(), VIP, PROMPTLY);
+        web.listen(a);
+        lab.awaitSoleHolder(a.host(), VIP, SOON);
+
+        a.host().exec("iptables", "-I", "DOCKER-USER", "-i", a.host().interfaceName(), "-j", "DROP");
+        lab.awaitSoleHolder(b.host(), VIP, PROMPTLY);
+        awaitStatus("ports-silent");
+    }
+
+    @Test
+    void mosquittoAndSer2netNoticeNoProbe(Lab lab) throws IOException {
+        start(lab);
+        Swarm.ofManagers(List.of(a, b));
+        deploy("mosquitto", 1883, "-c", "listener 1883\nuser root\n");
+        deploy("ser2net", 20108, "-n -d -c", """
+                connection: &serial
+                  accepter: tcp,0.0.0.0,20108
+                  connector: echo
+                  options: { kickolduser: true }
+                """);
+        Await.until("ser2net", SOON, () -> client.succeeds("busybox", "nc", a.host().address(), "20108", "-e", "true"));
+        Await.until("Mosquitto", SOON, () -> mosquittoLog().contains("running"));
+        try (Socket session = client.call(() -> new Socket(a.host().address(), 20108))) {
+            session.setSoTimeout((int) SOON.toMillis());
+            for (String port : List.of("1883", "20108")) {
+                a.host().exec("iptables", "-I", "DOCKER-USER", "-p", "tcp", "--syn", "--dport", port);
+            }
+            Await.until("twenty probes of each port", SOON, () -> packetsOfRule(1) >= 20 && packetsOfRule(2) >= 20);
+            session.getOutputStream().write('x');
+            assertThat(session.getInputStream().read()).isEqualTo('x');
+            assertThat(mosquittoLog()).doesNotContain("New connection", "Client");
+
+            // Both programs do notice a full connection.
+            try (Socket _ = client.call(() -> new Socket(a.host().address(), 20108));
+                    Socket _ = client.call(() -> new Socket(a.host().address(), 1883))) {
+                assertThat(session.getInputStream().readAllBytes()).asString().contains("kicked off");
+                Await.until("Mosquitto's log line", SOON, () -> mosquittoLog().contains("New connection"));
+            }
+        }
+    }
+
+    /** Runs a Debian program as a global service, from this machine's files and those that ./dev has unpacked. */
+    private void deploy(String program, int port, String arguments, String config) {
+        List<String> options = new ArrayList<>(List.of("--mode=global", "--stop-signal=KILL",
+                "--publish=mode=host,published=" + port + ",target=" + port));
+        Path unpacked = Examples.file("lab/target/" + program).normalize();
+        Stream.of(Path.of("/usr"), Path.of("/lib"), Path.of("/lib64"), unpacked)
+                .filter(Files::exists)
+                .forEach(folder -> options.add("--mount=type=bind,readonly,source=" + folder + ",target=" + folder));
+        Swarm.createService(a, program, options, "sh", "-c", """
+                echo "$1" >/config.yaml
+                echo root:x:0:0::/: >/etc/passwd
+                export PATH=$PATH:/usr/sbin:$0/usr/sbin
+                export LD_LIBRARY_PATH=$(find $0 -name '*.so*' | sed 's|/[^/]*$||' | sort -u | tr '\\n' :)
+                exec %s %s /config.yaml
+                """.formatted(program, arguments), unpacked.toString(), config);
+    }
+
+    private String mosquittoLog() {
+        String container = a.docker("ps", "-q", "--filter=name=mosquitto").strip();
+        return Command.run("docker", "-H", a.url(), "logs", container).err();
+    }
+
+    private long packetsOfRule(int number) {
+        String rule = a.host().exec("iptables", "-nvxL", "DOCKER-USER", Integer.toString(number));
+        return Long.parseLong(rule.strip().split(" ", 2)[0]);
+    }
+}

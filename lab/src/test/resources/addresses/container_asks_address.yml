@@ -1,0 +1,10 @@
+services:
+  dns:
+    image: example-dnsmasq
+    command: [dnsmasq, -k, --conf-file=/dev/null, "--host-record=nas.home.arpa,10.0.0.20"]
+    labels: { holdfast.address: 10.0.0.53 }
+    ports: ["53:53/udp", "53:53/tcp"]
+  app:
+    image: busybox
+    network_mode: bridge
+    command: [nslookup, nas.home.arpa., 10.0.0.53]
