@@ -10,6 +10,9 @@ public final class AgentCluster {
     /** The virtual address. */
     public static final String VIP = "10.77.0.100";
 
+    /** The line that makes the address return to the host with the highest priority. */
+    public static final String PREEMPT = "\nholdfast.vrrp.instances.VI_1.preempt = true\n";
+
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     private final List<AgentProcess> agents = new ArrayList<>();

@@ -57,7 +57,8 @@ public final class Ingress {
         List<AgentProcess> agents = managers.stream()
                 .map(engine -> joined.add(
                         engine,
-                        "holdfast.swarm { heal { hold = 5s, patience = 0s }, %s }".formatted(engine.restartSetting())))
+                        "holdfast.swarm { heal { hold = 5s, patience = 0s }, %s }".formatted(engine.restartSetting())
+                                + AgentCluster.PREEMPT))
                 .toList();
         cluster.lab().awaitSoleHolder(managers.getFirst().host(), VIP, LIMIT);
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));

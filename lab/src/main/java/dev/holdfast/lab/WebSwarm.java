@@ -28,9 +28,13 @@ public final class WebSwarm {
         if (Swarm.services(manager).contains("exporter")) {
             manager.docker("service", "rm", "exporter");
         }
-        Swarm.createWebService(manager, "exporter", List.of(
-                "--mode=global", "--publish=published=9100,target=80,mode=host",
-                "--constraint=node.hostname==" + engine.host().name()));
+        Swarm.createWebService(
+                manager,
+                "exporter",
+                List.of(
+                        "--mode=global",
+                        "--publish=published=9100,target=80,mode=host",
+                        "--constraint=node.hostname==" + engine.host().name()));
         awaitPort(engine, 9100);
     }
 
@@ -46,7 +50,8 @@ public final class WebSwarm {
     }
 
     private static void inContainer(Dockerd engine, String script) {
-        engine.docker("exec", engine.docker("ps", "-q", "--filter=name=page").strip(), "/bin/busybox", "sh", "-c", script);
+        engine.docker(
+                "exec", engine.docker("ps", "-q", "--filter=name=page").strip(), "/bin/busybox", "sh", "-c", script);
     }
 
     private void awaitPort(Dockerd engine, int port) {

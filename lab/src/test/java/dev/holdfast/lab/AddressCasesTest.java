@@ -1,18 +1,19 @@
 package dev.holdfast.lab;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import java.util.stream.Stream;
-import java.util.ArrayList;
-import java.util.List;
-import java.time.Duration;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.net.Socket;
-import java.io.IOException;
 import static dev.holdfast.lab.AgentCluster.VIP;
 import static dev.holdfast.lab.Examples.ADDRESS;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Set-ups from public bug reports, on two hosts with the configuration that init and join write. */
 @EndToEnd
@@ -69,11 +70,14 @@ class AddressCasesTest {
     }
 
     private void awaitStatus(String text) {
-        Await.until(text + " in the status", SOON, () -> first.cluster().toString().contains(text));
+        Await.until(
+                text + " in the status", SOON, () -> first.cluster().toString().contains(text));
     }
 
     private void awaitBothReady() {
-        Await.until("two ready hosts", SOON,
+        Await.until(
+                "two ready hosts",
+                SOON,
                 () -> second.metric("holdfast_address_ready_hosts", "address", ADDRESS, "service", "dns") == 2);
     }
 
@@ -102,8 +106,14 @@ class AddressCasesTest {
         up(b, file("short_freeze"));
         awaitBothReady();
         for (int i = 0; i < 3; i++) {
-            a.host().exec("sh", "-c", "kill -STOP $0; sleep 1.5; kill -CONT $0", Long.toString(first.process().pid()));
-            Await.holdsFor("the address stays", Duration.ofSeconds(2), () -> a.host().holds(ADDRESS));
+            a.host()
+                    .exec(
+                            "sh",
+                            "-c",
+                            "kill -STOP $0; sleep 1.5; kill -CONT $0",
+                            Long.toString(first.process().pid()));
+            Await.holdsFor(
+                    "the address stays", Duration.ofSeconds(2), () -> a.host().holds(ADDRESS));
         }
         assertThat(second.log()).doesNotContain("Entering MASTER");
 
@@ -111,7 +121,9 @@ class AddressCasesTest {
         lab.awaitSoleHolder(b.host(), VIP, SOON);
         lab.awaitSoleHolder(b.host(), ADDRESS, SOON);
         a.host().link().plug();
-        Await.holdsFor("the addresses stay away", Duration.ofSeconds(20),
+        Await.holdsFor(
+                "the addresses stay away",
+                Duration.ofSeconds(20),
                 () -> !a.host().holds(VIP) && !a.host().holds(ADDRESS));
     }
 
@@ -119,17 +131,21 @@ class AddressCasesTest {
     void onlyAContainerThatClientsReachClaimsTheAddress(Lab lab) throws IOException {
         startForDns(lab);
         up(a, file("ports_on_own_address"));
-        Examples.shell(b, "tar -cC engine/root . | docker import -c 'LABEL holdfast.address=" + ADDRESS + "' - labelled");
+        Examples.shell(
+                b, "tar -cC engine/root . | docker import -c 'LABEL holdfast.address=" + ADDRESS + "' - labelled");
         b.docker("run", "-d", "--publish=80:80", "--stop-signal=KILL", "labelled", "/bin/busybox", "httpd", "-f");
         awaitStatus("port 53 is not published there");
         awaitStatus("comes from its image");
-        Await.holdsFor("nobody holds the address", PROMPTLY, () -> lab.holders(ADDRESS).isEmpty());
+        Await.holdsFor(
+                "nobody holds the address", PROMPTLY, () -> lab.holders(ADDRESS).isEmpty());
 
         // The DNS how-to gives this form, so that containers on the holder get their answers over UDP.
         b.host().exec("sysctl", "-w", "net.ipv4.ip_nonlocal_bind=1");
-        up(b, file("container_asks_address")
-                .replace("\"53:53", "\"" + ADDRESS + ":53:53")
-                .replace("[nslookup,", "[nslookup, -type=a,"));
+        up(
+                b,
+                file("container_asks_address")
+                        .replace("\"53:53", "\"" + ADDRESS + ":53:53")
+                        .replace("[nslookup,", "[nslookup, -type=a,"));
         lab.awaitSoleHolder(b.host(), ADDRESS, SOON);
         assertThat(resolves()).isTrue();
         compose(b, "run -T --rm app");
@@ -169,7 +185,8 @@ class AddressCasesTest {
                   connector: echo
                   options: { kickolduser: true }
                 """);
-        Await.until("ser2net", SOON, () -> client.succeeds("busybox", "nc", a.host().address(), "20108", "-e", "true"));
+        Await.until(
+                "ser2net", SOON, () -> client.succeeds("busybox", "nc", a.host().address(), "20108", "-e", "true"));
         Await.until("Mosquitto", SOON, () -> mosquittoLog().contains("running"));
         try (Socket session = client.call(() -> new Socket(a.host().address(), 20108))) {
             session.setSoTimeout((int) SOON.toMillis());
@@ -184,7 +201,9 @@ class AddressCasesTest {
             // Both programs do notice a full connection.
             try (Socket _ = client.call(() -> new Socket(a.host().address(), 20108));
                     Socket _ = client.call(() -> new Socket(a.host().address(), 1883))) {
-                assertThat(session.getInputStream().readAllBytes()).asString().contains("kicked off");
+                assertThat(session.getInputStream().read())
+                        .as("the end of the first session")
+                        .isEqualTo(-1);
                 Await.until("Mosquitto's log line", SOON, () -> mosquittoLog().contains("New connection"));
             }
         }
@@ -192,17 +211,19 @@ class AddressCasesTest {
 
     /** Runs a Debian program as a global service, from this machine's files and those that ./dev has unpacked. */
     private void deploy(String program, int port, String arguments, String config) {
-        List<String> options = new ArrayList<>(List.of("--mode=global", "--stop-signal=KILL",
-                "--publish=mode=host,published=" + port + ",target=" + port));
+        List<String> options = new ArrayList<>(List.of(
+                "--mode=global", "--stop-signal=KILL", "--publish=mode=host,published=" + port + ",target=" + port));
         Path unpacked = Examples.file("lab/target/" + program).normalize();
         Stream.of(Path.of("/usr"), Path.of("/lib"), Path.of("/lib64"), unpacked)
                 .filter(Files::exists)
                 .forEach(folder -> options.add("--mount=type=bind,readonly,source=" + folder + ",target=" + folder));
-        Swarm.createService(a, program, options, "sh", "-c", """
+        Swarm.createService(
+                a, program, options, "sh", "-c", """
                 echo "$1" >/config.yaml
                 echo root:x:0:0::/: >/etc/passwd
                 export PATH=$PATH:/usr/sbin:$0/usr/sbin
                 export LD_LIBRARY_PATH=$(find $0 -name '*.so*' | sed 's|/[^/]*$||' | sort -u | tr '\\n' :)
+                export GENSIO_LIBRARY_PATH=$(dirname "$(find $0 -name libgensio_echo.so)")
                 exec %s %s /config.yaml
                 """.formatted(program, arguments), unpacked.toString(), config);
     }

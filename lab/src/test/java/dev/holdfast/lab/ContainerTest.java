@@ -189,7 +189,7 @@ class ContainerTest {
                 "the script",
                 SOON,
                 () -> processes(a, "sleep 987").stream().findAny().orElse(null));
-        a.host().write(file, config);
+        a.host().write(file, config + AgentCluster.PREEMPT);
 
         String started = state(a, "StartedAt");
         signalAgent(a, "KILL");

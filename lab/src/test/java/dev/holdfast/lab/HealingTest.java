@@ -30,7 +30,7 @@ class HealingTest {
 
     private AgentProcess agent(Dockerd engine, int priority, String inSwarm) {
         Host host = engine.host();
-        return joined.add(host, SwarmStatesTest.config(host, priority, engine.url(), inSwarm));
+        return joined.add(host, SwarmStatesTest.config(host, priority, engine.url(), inSwarm) + AgentCluster.PREEMPT);
     }
 
     @Test

@@ -162,7 +162,7 @@ class JoinTest {
         // It was not gone after all.
         a.restart();
         awaitCluster(a, b, c);
-        lab.awaitSoleHolder(first, Router.VIP, SOON);
+        Await.until("one holder", SOON, () -> lab.holders(Router.VIP).size() == 1);
 
         // The first host's priorities still name both.
         c.terminate();

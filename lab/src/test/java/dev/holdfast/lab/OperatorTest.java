@@ -89,7 +89,7 @@ class OperatorTest {
         List<Dockerd> engines = twoManagers(lab, a, b);
         Dockerd engineA = engines.getFirst();
         Dockerd engineB = engines.getLast();
-        String follow = "\nholdfast.vrrp.instances.VI_1.track.swarm = on\n";
+        String follow = "\nholdfast.vrrp.instances.VI_1.track.swarm = on" + AgentCluster.PREEMPT;
         AgentProcess agentA = agent(engineA, 200, follow);
         AgentProcess agentB = agent(engineB, 100, follow);
         lab.awaitSoleHolder(a, Router.VIP, SOON);

@@ -136,7 +136,11 @@ class ReleaseTest {
         for (Debian host : hosts) {
             on(host, INSTALL);
             assertThat(on(host, "dpkg-query --show holdfast")).contains(NEW);
-            lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+            Await.until(
+                    "the upgraded host to stand by",
+                    SOON,
+                    () -> on(host, "cat /run/holdfast/state").contains("BACKUP")
+                            && lab.holders(Router.VIP).size() == 1);
         }
 
         assertThat(probe.longestGapSince(upgrade).length())

@@ -77,7 +77,8 @@ class ServiceAddressTest {
             engine.docker(
                     "run",
                     "-d",
-                    "--name=app", "--network=host",
+                    "--name=app",
+                    "--network=host",
                     "--label=holdfast.address=" + address,
                     "--stop-signal=SIGUSR1",
                     "--health-cmd=test ! -e /sick",
@@ -132,7 +133,14 @@ class ServiceAddressTest {
         List<AgentProcess> agents = site.startAgents();
         Dockerd manager = site.engines().getFirst();
         Swarm.createWebService(
-                manager, "rival", List.of("--mode", "global", "--publish=published=81,target=80,mode=host", "--container-label", "holdfast.address=" + ADDRESS));
+                manager,
+                "rival",
+                List.of(
+                        "--mode",
+                        "global",
+                        "--publish=published=81,target=80,mode=host",
+                        "--container-label",
+                        "holdfast.address=" + ADDRESS));
         Swarm.createWebService(manager, "slip", List.of("--replicas", "0", "--label", "holdfast.address=" + ADDRESS));
         awaitStatus(agents.getFirst(), "address-claimed-twice");
         awaitStatus(agents.getFirst(), "address-label-misplaced");
@@ -172,7 +180,7 @@ class ServiceAddressTest {
         Host worker = cluster.workers().getFirst().host();
         Swarm.createWebService(manager, "page", Swarm.AT_PORT_80_OF_EACH_HOST);
         AgentCluster joined = new AgentCluster();
-        AgentProcess preferred = joined.add(manager, "holdfast.vrrp.instances.VI_1.preempt = true");
+        AgentProcess preferred = joined.add(manager, AgentCluster.PREEMPT);
         joined.add(cluster.workers().getFirst(), "");
         lab.awaitSoleHolder(manager.host(), VIP, SOON);
 

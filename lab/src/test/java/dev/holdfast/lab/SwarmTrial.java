@@ -216,7 +216,7 @@ final class SwarmTrial {
         return """
             holdfast {
               vrrp {
-                    instances.VI_1 { version = 3, advert-interval = 500ms }
+                    instances.VI_1 { version = 3, advert-interval = 500ms, preempt = true }
                     %s
                   }
                   swarm {

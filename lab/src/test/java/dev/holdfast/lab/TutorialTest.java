@@ -51,13 +51,13 @@ class TutorialTest {
             } else if (step.group("cable").equals("Unplug")) {
                 assertThat(messages).anyMatch(text -> text.contains("test"));
                 messages.clear();
-                host(step.group("host")).host().link().cut();
+                host(step.group("host")).host().link().unplug();
                 Await.until(
                         "a message about the move",
                         SOON,
                         () -> messages.stream().anyMatch(text -> text.contains("10.0.0.70 on cube02")));
             } else {
-                host(step.group("host")).host().link().mend();
+                host(step.group("host")).host().link().plug();
                 Await.until(
                         "the host to be back in the Swarm",
                         SOON,

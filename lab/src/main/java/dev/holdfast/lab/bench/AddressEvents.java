@@ -1,22 +1,22 @@
 package dev.holdfast.lab.bench;
 
-import dev.holdfast.lab.WebSwarm;
-import dev.holdfast.lab.SwarmCluster;
-import dev.holdfast.lab.ShortRequests;
-import dev.holdfast.lab.Link;
-import dev.holdfast.lab.LabProcess;
-import dev.holdfast.lab.Lab;
-import dev.holdfast.lab.Host;
-import dev.holdfast.lab.Examples;
-import dev.holdfast.lab.Dockerd;
-import dev.holdfast.lab.Await;
-import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.AgentCluster;
+import dev.holdfast.lab.AgentProcess;
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Examples;
+import dev.holdfast.lab.Host;
+import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.LabProcess;
+import dev.holdfast.lab.Link;
+import dev.holdfast.lab.ShortRequests;
+import dev.holdfast.lab.SwarmCluster;
+import dev.holdfast.lab.WebSwarm;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Map;
 import java.util.List;
-import java.time.Duration;
+import java.util.Map;
 
 /** Measures everyday events in which an address must stay where it is, or leave a host that only looks healthy. */
 record AddressEvents() implements Figure {
@@ -83,16 +83,27 @@ record AddressEvents() implements Figure {
             return Map.of(
                     "freeze", freeze,
                     // Without an outage, the milliseconds would only compare the machine's noise.
-                    "check-broken", Reading.of((double) Math.round(broken.longestGap().toMillis() / 1000.0)).noting(describe(broken)),
+                    "check-broken",
+                            Reading.of((double) Math.round(broken.longestGap().toMillis() / 1000.0))
+                                    .noting(describe(broken)),
                     "recreated", Reading.of((double) recreated.longestGap().toMillis()));
         }
     }
 
     private static void runContainer(Dockerd engine, String healthInterval) {
-        engine.docker("run", "-d", "--name=app", "--publish=80:80", "--stop-signal=KILL",
+        engine.docker(
+                "run",
+                "-d",
+                "--name=app",
+                "--publish=80:80",
+                "--stop-signal=KILL",
                 "--label=holdfast.address=" + Examples.ADDRESS,
-                "--health-cmd=test ! -e /sick", "--health-interval=" + healthInterval,
-                Dockerd.IMAGE, "/bin/sh", "-c", "hostname >/index.html; exec httpd -f -h /");
+                "--health-cmd=test ! -e /sick",
+                "--health-interval=" + healthInterval,
+                Dockerd.IMAGE,
+                "/bin/sh",
+                "-c",
+                "hostname >/index.html; exec httpd -f -h /");
     }
 
     /** Three managers share the address from init. */
@@ -106,7 +117,10 @@ record AddressEvents() implements Figure {
             for (int i = 0; i < 2 * plan.handOvers(); i++) {
                 Dockerd holder = site.holder();
                 web.exporterOnlyOn(holder);
-                gaps.add((double) site.client().during(() -> web.stopListening(holder)).longestGap().toMillis());
+                gaps.add((double) site.client()
+                        .during(() -> web.stopListening(holder))
+                        .longestGap()
+                        .toMillis());
                 web.listen(holder);
                 pass(Duration.ofSeconds(5));
             }
@@ -143,7 +157,8 @@ record AddressEvents() implements Figure {
                     }
                     routers.add(agent.process());
                 } else {
-                    routers.add(ServiceAddress.keepalived(engine.host(), routers.size(), address).process());
+                    routers.add(ServiceAddress.keepalived(engine.host(), routers.size(), address)
+                            .process());
                 }
                 lab.awaitSoleHolder(engines.getFirst().host(), address, LIMIT);
             }
@@ -153,8 +168,13 @@ record AddressEvents() implements Figure {
         }
 
         Dockerd holder() {
-            return Await.value("a holder", LIMIT, () -> engines.stream()
-                    .filter(engine -> engine.host().holds(address)).findFirst().orElse(null));
+            return Await.value(
+                    "a holder",
+                    LIMIT,
+                    () -> engines.stream()
+                            .filter(engine -> engine.host().holds(address))
+                            .findFirst()
+                            .orElse(null));
         }
 
         Reading movesDuring(Runnable event) {
@@ -164,8 +184,10 @@ record AddressEvents() implements Figure {
         }
 
         private long takeOvers() {
-            return routers.stream().flatMap(router -> router.lines().stream())
-                    .filter(line -> line.text().contains("Entering MASTER STATE")).count();
+            return routers.stream()
+                    .flatMap(router -> router.lines().stream())
+                    .filter(line -> line.text().contains("Entering MASTER STATE"))
+                    .count();
         }
     }
 }

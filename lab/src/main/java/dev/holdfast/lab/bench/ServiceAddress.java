@@ -88,7 +88,8 @@ record ServiceAddress() implements Figure {
         Map<Host, Keepalived> running = new HashMap<>();
         Consumer<Host> start = host -> running.put(host, keepalived(host, hosts.indexOf(host), Examples.ADDRESS));
         hosts.forEach(start);
-        return () -> site.reboot(host -> Objects.requireNonNull(running.get(host)).stop(), start);
+        return () ->
+                site.reboot(host -> Objects.requireNonNull(running.get(host)).stop(), start);
     }
 
     /** Starts keepalived with a check of port 80. Rank 0 has the highest priority. */
@@ -114,7 +115,6 @@ record ServiceAddress() implements Figure {
                 nginx
               }
             }
-            """.formatted(
-                        host.interfaceName(), 100 - 10 * rank, address));
-}
+            """.formatted(host.interfaceName(), 100 - 10 * rank, address));
+    }
 }

@@ -171,10 +171,11 @@ final class Story {
             String command = agents.isEmpty()
                     ? "holdfast init --vip " + VIP
                     : "holdfast join " + hosts.getFirst().address();
-            agents.put(host, joined.add(host, keys(host)));
+            agents.put(host, joined.add(host, keys(host) + AgentCluster.PREEMPT));
             timeline.event("on " + name(host) + ": " + style.bold(command));
         }
-        timeline.note("They share one secret now. The demo adds faster adverts, shorter waits and an HTTP check.");
+        timeline.note(
+                "They share one secret now. The demo adds faster adverts, preemption, shorter waits and an HTTP check.");
         lab.awaitSoleHolder(hosts.getFirst(), VIP, SOON);
         timeline.event(name(hosts.getFirst()) + " has the highest priority: it is " + style.good("MASTER")
                 + " and holds the virtual IP " + style.bold(VIP));

@@ -582,4 +582,30 @@ class VirtualRouterTest {
                 .reduce((_, last) -> last)
                 .orElseThrow();
     }
+
+    @ParameterizedTest
+    @CsvSource({"3, 1500, BACKUP", "15, 1500, MASTER", "15, 2900, MASTER", "15, 3200, BACKUP", "100, 3200, BACKUP"})
+    void aLongerDownTimerToleratesAStallOfUpToThreeSeconds(int adverts, long stallMillis, VrrpState expected) {
+        VirtualRouter stalled = new VirtualRouter(
+                new RouterSettings(
+                        VrrpVersion.V3,
+                        IpAddress.parse("10.0.0.1"),
+                        100,
+                        200_000_000,
+                        false,
+                        0,
+                        VrrpState.BACKUP,
+                        false,
+                        true,
+                        0,
+                        adverts),
+                _ -> {});
+        stalled.start(0);
+        long elected = stalled.deadlineNanos();
+        stalled.timerExpired(elected);
+
+        stalled.timerExpired(elected + stallMillis * 1_000_000);
+
+        assertThat(stalled.state()).isEqualTo(expected);
+    }
 }
