@@ -2,10 +2,10 @@ package dev.holdfast.agent;
 
 import static dev.holdfast.agent.vrrp.VrrpEngineApi.await;
 
-import dev.holdfast.agent.address.AddressFollower;
 import dev.holdfast.agent.address.ServiceRouters;
 import dev.holdfast.agent.alerts.Alerts;
 import dev.holdfast.agent.cli.Cli.RunFailure;
+import dev.holdfast.agent.cluster.AddressFollower;
 import dev.holdfast.agent.cluster.ClusterHost;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.commands.ControlCommands;

@@ -47,7 +47,8 @@ public final class ServiceRouters {
         return List.copyOf(all.subList(configured.size(), all.size()));
     }
 
-    static boolean has(InstanceSpec spec, IpAddress address) {
+    /** {@return whether the address is one of the instance's} */
+    public static boolean has(InstanceSpec spec, IpAddress address) {
         return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
                 .anyMatch(vip -> vip.address().equals(address));
     }

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.agent.address.AddressFollower;
 import dev.holdfast.agent.address.ServiceRouters;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.SharedSettings;

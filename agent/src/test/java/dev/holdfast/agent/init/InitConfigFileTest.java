@@ -187,18 +187,9 @@ class InitConfigFileTest {
     }
 
     @Test
-    void withoutASwarmTheFileNamesWhatWaitsForServices() throws Exception {
+    void aReturningHostDoesNotPreempt() throws Exception {
         InitConfigFile alone = first("10.0.0.70/24", List.of(), false, Optional.empty());
-        assertThat(load(alone).vrrp().specs().getFirst().preemptDelay()).isZero();
-        Path file = Files.writeString(
-                folder.resolve("edited.conf"), alone.text().replace("#preempt-delay", "preempt-delay"));
-        assertThat(ConfigLoader.loadForCheck(file)
-                        .config()
-                        .vrrp()
-                        .specs()
-                        .getFirst()
-                        .preemptDelay())
-                .hasMinutes(1);
+        assertThat(load(alone).vrrp().specs().getFirst().preempt()).isFalse();
     }
 
     @Test

@@ -70,7 +70,7 @@ public final class AddressFindings {
         State best = Serving.bestState(ServiceAddress.claims(world, address));
         if (best == State.UNHEALTHY) {
             found.add(new Finding(
-                    Code.ADDRESS_NOT_SERVED,
+                    Code.HEALTH_CHECK_FAILS,
                     address,
                     "The health check of " + one.service() + " fails on every host. " + address
                             + " stays on a host where it runs, but clients may get no answer.",

@@ -66,6 +66,8 @@ public final class Advice {
                 "Tie the service to the host that has its data, with a placement constraint.";
             case PORT_NOT_AT_VIP -> "Make the service global, or give it an address of its own.";
             case ADDRESS_NOT_SERVED -> "Start a healthy container with that address in its holdfast.address label.";
+            case HEALTH_CHECK_FAILS -> "Repair the service, or its health check if the service works.";
+            case ADDRESS_NOT_PUBLISHED -> "Publish the container's ports on all addresses, and deploy again.";
             case ADDRESS_NOT_ALLOWED -> "Allow the address, or correct the label.";
             case ADDRESS_LABEL_MISPLACED, ADDRESS_CLAIMED_TWICE ->
                 "Correct the label holdfast.address, and deploy again.";

@@ -110,6 +110,8 @@ public enum Code {
     ADDRESS_CLAIMED_TWICE(Severity.WARNING),
     /** No container is ready for an allowed address. */
     ADDRESS_NOT_SERVED(Severity.ERROR),
+    /** Every container of an address fails its health check. One keeps the address as the last resort. */
+    HEALTH_CHECK_FAILS(Severity.ERROR),
     /** This host can't run an instance for an allowed address. */
     ADDRESS_UNUSABLE(Severity.WARNING),
     /** The configuration file does not exist. */

@@ -1,5 +1,6 @@
-package dev.holdfast.agent.address;
+package dev.holdfast.agent.cluster;
 
+import dev.holdfast.agent.address.ServiceRouters;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.track.Trackers;

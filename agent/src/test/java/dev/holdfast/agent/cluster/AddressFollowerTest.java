@@ -1,4 +1,4 @@
-package dev.holdfast.agent.address;
+package dev.holdfast.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
