@@ -121,12 +121,14 @@ class RealEngineTest {
             String box = " localhost:9/box /busybox sleep 999";
             String create = "service create -d --no-resolve-image --stop-signal=KILL ";
             for (String command : List.of(
-                    "swarm init --advertise-addr=10.99.0.1 --dispatcher-heartbeat=7s",
+                    "swarm init --advertise-addr=10.99.0.1 ",
                     "network create -d overlay --attachable --subnet=10.7.0.0/24 net",
                     create
                             + "--name=db --group=29 --generic-resource=gpu=1 --reserve-memory=8M --network=net -p 53:53/udp"
                             + " --constraint=node.platform.os==linux --mount=type=tmpfs,dst=/t,tmpfs-size=5G"
                             + " --container-label=tier=db " + huge + box,
+                    "volume create -o type=nfs -o device=:/export -o o=addr=127.0.0.1 nas",
+                    create + "--name=shared --replicas=0 --mount=src=nas,dst=/v" + box,
                     create + "--name=job --mode=replicated-job --mount=src=v,dst=/v" + box,
                     "run -d --stop-signal=KILL --name=lone --restart=always --network=net --network-alias=other"
                             + " --cap-add=CAP_CHOWN -v web:/w:ro,nocopy --log-driver=local " + huge + box)) {
@@ -141,7 +143,11 @@ class RealEngineTest {
                             () -> assertThat(services.tasks().text()).containsPattern("state=running[^]]*=10.7.0."));
 
             assertThat(services.services().text())
-                    .contains("replicas=" + SwarmService.JOB, "protocol=udp, port=53, ingress=true", "localData=true");
+                    .contains(
+                            "replicas=" + SwarmService.JOB,
+                            "protocol=udp, port=53, ingress=true",
+                            "localData=true",
+                            "sharedData=true");
             assertThat(services.services()
                             .then(all -> services.tasks()
                                     .map(tasks -> Placements.of(
