@@ -48,20 +48,9 @@ public final class Keywords {
 
     /** What becomes of a keyword. */
     public enum Outcome {
-        CARRIED_OVER("carried over"),
-        IN_PART("in part"),
-        LEFT_OUT("left out");
-
-        private final String phrase;
-
-        Outcome(String phrase) {
-            this.phrase = phrase;
-        }
-
-        /** The wording in the documentation. */
-        public String phrase() {
-            return phrase;
-        }
+        CARRIED_OVER,
+        IN_PART,
+        LEFT_OUT
     }
 
     /**

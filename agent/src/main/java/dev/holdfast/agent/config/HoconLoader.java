@@ -71,16 +71,7 @@ public final class HoconLoader {
         }
     }
 
-    /**
-     * Loads a file. Includes are relative to its directory.
-     *
-     * @throws ConfigException with all faults
-     */
-    public LoadedConfig load(Path file) throws ConfigException {
-        return load(file, ConfigFileReader.read(file));
-    }
-
-    /** Like {@link #load(Path)}, for a file that was already read. */
+    /** Loads the text of a file. Includes are relative to the file's directory. */
     public LoadedConfig load(Path file, String text) throws ConfigException {
         return load(file.toString(), text, Optional.of(file.resolveSibling("")));
     }

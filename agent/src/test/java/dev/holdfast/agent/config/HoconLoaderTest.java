@@ -83,7 +83,7 @@ class HoconLoaderTest {
     void everyKeyOfTheContractArrivesInTheRecords() throws ConfigException {
         Path file = Path.of("src/test/resources/config/full.conf");
 
-        LoadedConfig loaded = LOADER.load(file);
+        LoadedConfig loaded = LOADER.load(file, ConfigFileReader.read(file));
 
         Hook logger = ConfigFixtures.hook("/usr/bin/logger", "now master");
         InstanceSpec first = InstanceSpec.builder("VI_1", "eth0", 51)
@@ -635,19 +635,21 @@ class HoconLoaderTest {
         Path missing = dir.resolve("missing.conf");
         Path large = Files.write(dir.resolve("large.conf"), new byte[(1 << 20) + 1]);
 
-        assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(missing)))
+        assertThat(catchThrowableOfType(
+                        ConfigException.class, () -> LOADER.load(missing, ConfigFileReader.read(missing))))
                 .hasMessage(missing + ": can't be read; accepted: a file that exists");
-        assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(dir)))
+        assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(dir, ConfigFileReader.read(dir))))
                 .hasMessageContaining("not a directory");
         // A FIFO that nobody writes to would be waited for without end, and zeros have none.
         Path fifo = dir.resolve("fifo");
         assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
                 .isZero();
         for (Path special : List.of(fifo, Files.createSymbolicLink(dir.resolve("zero.conf"), Path.of("/dev/zero")))) {
-            assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(special)))
+            assertThat(catchThrowableOfType(
+                            ConfigException.class, () -> LOADER.load(special, ConfigFileReader.read(special))))
                     .hasMessage(special + ": can't be read; accepted: a regular file");
         }
-        assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(large)))
+        assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(large, ConfigFileReader.read(large))))
                 .hasMessageContaining("at most");
     }
 
@@ -656,7 +658,8 @@ class HoconLoaderTest {
         Path main = Files.writeString(dir.resolve("main.conf"), "holdfast {\n  include \"more.conf\"\n  hpp = 1\n}\n");
         Path more = Files.writeString(dir.resolve("more.conf"), "\n\nnode = \"a b\"\n");
 
-        ConfigException e = catchThrowableOfType(ConfigException.class, () -> LOADER.load(main));
+        ConfigException e =
+                catchThrowableOfType(ConfigException.class, () -> LOADER.load(main, ConfigFileReader.read(main)));
 
         assertThat(e.faults())
                 .extracting(ConfigFault::position)
@@ -670,7 +673,8 @@ class HoconLoaderTest {
         Files.writeString(dir.resolve("a/one.conf"), "include file(\"b/two.conf\")\n");
         Path two = Files.writeString(dir.resolve("a/b/two.conf"), "holdfast {\n  prioritty = 1\n}\n");
 
-        ConfigException e = catchThrowableOfType(ConfigException.class, () -> LOADER.load(main));
+        ConfigException e =
+                catchThrowableOfType(ConfigException.class, () -> LOADER.load(main, ConfigFileReader.read(main)));
 
         assertThat(e.faults())
                 .singleElement()
@@ -683,7 +687,8 @@ class HoconLoaderTest {
         Path main = Files.writeString(dir.resolve("main.conf"), "include \"more\"\nholdfast.node = a\n\n\n");
         Path more = Files.writeString(dir.resolve("more.conf"), "\npassword = geheim ]\n");
 
-        ConfigException e = catchThrowableOfType(ConfigException.class, () -> LOADER.load(main));
+        ConfigException e =
+                catchThrowableOfType(ConfigException.class, () -> LOADER.load(main, ConfigFileReader.read(main)));
 
         assertThat(e.faults())
                 .singleElement()
@@ -705,7 +710,7 @@ class HoconLoaderTest {
     void anIncludeThatLeadsNowhereIsRefused(String line, String expected, @TempDir Path dir) throws IOException {
         Path main = Files.writeString(dir.resolve("main.conf"), line.replace("\\n", "\n") + "\nholdfast {}\n");
 
-        assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(main)))
+        assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(main, ConfigFileReader.read(main))))
                 .hasMessageContaining(expected)
                 .hasMessageContaining(dir.toString());
     }
@@ -714,7 +719,8 @@ class HoconLoaderTest {
     void anIncludeOfAFileThatIsNotThereIsNothing(@TempDir Path dir) throws Exception {
         Path main = Files.writeString(dir.resolve("main.conf"), "include \"nowhere\"\nholdfast {}\n");
 
-        assertThat(LOADER.load(main).config().node()).isNotEmpty();
+        assertThat(LOADER.load(main, ConfigFileReader.read(main)).config().node())
+                .isNotEmpty();
     }
 
     @ParameterizedTest

@@ -118,7 +118,8 @@ class LargeConfigTest {
         }
         assertThat(judgedInTime(() -> KeepalivedImporter.importFile(folder.resolve("0.conf"), "a")))
                 .isPresent();
-        assertThat(judgedInTime(() -> new HoconLoader(Map.of(), () -> "a").load(folder.resolve("0.hocon.conf"))))
+        assertThat(judgedInTime(() -> new HoconLoader(Map.of(), () -> "a")
+                        .load(folder.resolve("0.hocon.conf"), ConfigFileReader.read(folder.resolve("0.hocon.conf")))))
                 .get()
                 .extracting(Throwable::getMessage)
                 .asString()

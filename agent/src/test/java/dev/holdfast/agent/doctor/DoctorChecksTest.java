@@ -38,7 +38,8 @@ class DoctorChecksTest {
                 IpAddress.parse(source),
                 id,
                 priority,
-                Set.copyOf(Arrays.stream(addresses).map(IpAddress::parse).toList()));
+                Set.copyOf(Arrays.stream(addresses).map(IpAddress::parse).toList()),
+                ObservedAdvert.Settings.USUAL);
     }
 
     @ParameterizedTest

@@ -53,7 +53,7 @@ class InitConfigFileTest {
     }
 
     private static ObservedAdvert router(int id) {
-        return new ObservedAdvert(IpAddress.parse("10.0.0.9"), id, 100, Set.of());
+        return new ObservedAdvert(IpAddress.parse("10.0.0.9"), id, 100, Set.of(), ObservedAdvert.Settings.USUAL);
     }
 
     @ParameterizedTest
@@ -263,7 +263,8 @@ class InitConfigFileTest {
                 IpAddress.parse("10.0.0.9"),
                 51,
                 100,
-                Set.of(IpAddress.parse("10.0.0.70"), IpAddress.parse("10.0.0.71"), IpAddress.parse("203.0.113.7")));
+                Set.of(IpAddress.parse("10.0.0.70"), IpAddress.parse("10.0.0.71"), IpAddress.parse("203.0.113.7")),
+                ObservedAdvert.Settings.USUAL);
         assertThat(InitDefaults.addresses(VipAddress.parse("10.0.0.70/22"), Optional.of(master), HOST))
                 .containsExactly(
                         VipAddress.parse("10.0.0.70/22"),
@@ -277,7 +278,9 @@ class InitConfigFileTest {
     void whoJoinsIsBelowTheMasterAndUnlikeTheNextOne(int master, String own, int priority) {
         InterfaceInfo card = card("eth0", true, "fe80::1/64", own + "/24");
         assertThat(InitDefaults.priorityBelow(
-                        new ObservedAdvert(IpAddress.parse("10.0.0.9"), 51, master, Set.of()), card))
+                        new ObservedAdvert(
+                                IpAddress.parse("10.0.0.9"), 51, master, Set.of(), ObservedAdvert.Settings.USUAL),
+                        card))
                 .isEqualTo(priority);
     }
 }

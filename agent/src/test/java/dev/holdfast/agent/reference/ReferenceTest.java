@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -111,7 +112,12 @@ class ReferenceTest {
         Keywords.all().stream()
                 .filter(keyword -> keyword.block() == block)
                 .forEach(keyword -> names.merge(
-                        List.of(keyword.outcome().phrase(), keyword.note()),
+                        List.of(
+                                keyword.outcome()
+                                        .name()
+                                        .toLowerCase(Locale.ROOT)
+                                        .replace('_', ' '),
+                                keyword.note()),
                         code(keyword.name()),
                         (a, b) -> a + " " + b));
         return "### " + (block == Block.TOP ? "Outside of blocks" : "In " + code(block.title())) + "\n\n"

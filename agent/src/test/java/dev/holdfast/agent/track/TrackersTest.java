@@ -257,7 +257,7 @@ class TrackersTest {
                 Optional.empty());
         trackers.apply(config(endless, new TrackerReference("s", 0, false)));
         assertThat(trackers.contributions("VI_1").getFirst().tracker().state()).isEqualTo(expected);
-        assertThat(outcomes.get("VI_1").isFault()).isEqualTo(expected == RiseFall.State.DOWN);
+        assertThat(!outcomes.get("VI_1").faults().isEmpty()).isEqualTo(expected == RiseFall.State.DOWN);
     }
 
     @Test

@@ -48,6 +48,6 @@ class MasterStateTrackerTest {
     }
 
     private void enter(String interfaceName, VrrpState state) {
-        mastership.entered(new RouterId(interfaceName, IpFamily.IPV4, 51), state);
+        mastership.entered(new RouterId(interfaceName, IpFamily.IPV4, 51, 0), state);
     }
 }

@@ -39,7 +39,6 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
-import java.util.Date;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -236,10 +235,6 @@ final class EngineJson {
         } catch (DateTimeParseException e) {
             return Instant.EPOCH;
         }
-    }
-
-    static Instant instant(@Nullable Date date) {
-        return date == null ? Instant.EPOCH : date.toInstant();
     }
 
     static <T> List<T> orEmpty(@Nullable List<T> list) {

@@ -47,11 +47,6 @@ public record EffectivePriority(int priority, List<String> faults, boolean inDou
         return new EffectivePriority(Math.clamp(sum, LOWEST, HIGHEST_NON_OWNER), faults);
     }
 
-    /** Whether a tracker keeps the instance in FAULT. */
-    public boolean isFault() {
-        return !faults.isEmpty();
-    }
-
     /**
      * The current result of one tracker (a script, an interface, a file) for an instance.
      *

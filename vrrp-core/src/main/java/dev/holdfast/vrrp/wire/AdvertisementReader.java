@@ -54,20 +54,10 @@ public final class AdvertisementReader {
      * @param srcLow as in {@link IpAddress#low()}
      * @param dstHigh the packet's destination, likewise
      * @param dstLow likewise
+     * @param trailerAllowed whether 28 extra bytes count as an HMAC trailer instead of a wrong length. The caller must check it with
+     *     {@link HmacAuthentication#verify}
      * @return null if well-formed, else TRUNCATED, UNKNOWN_VRID (0, which no router can have), VERSION, TYPE, LENGTH,
      *     CHECKSUM or ZERO_INTERVAL
-     */
-    public @Nullable RejectReason read(
-            ByteBuffer message, IpFamily family, long srcHigh, long srcLow, long dstHigh, long dstLow) {
-        return read(message, family, srcHigh, srcLow, dstHigh, dstLow, false);
-    }
-
-    /**
-     * Like the other overload, but can accept an HMAC trailer after the message. The caller must check the trailer with
-     * {@link HmacAuthentication#verify}. An instance without an HMAC refuses {@link #hasTrailer} with LENGTH, like
-     * routers that don't know trailers.
-     *
-     * @param trailerAllowed whether 28 extra bytes count as a trailer instead of a wrong length
      */
     public @Nullable RejectReason read(
             ByteBuffer message,

@@ -68,11 +68,11 @@ class AllocationTest {
             v2.clear();
             wrong.clear();
             expect(null, header.read(v2, 255));
-            expect(null, reader.read(v2, IpFamily.IPV4, 0, header.source(), 0, header.destination()));
+            expect(null, reader.read(v2, IpFamily.IPV4, 0, header.source(), 0, header.destination(), false));
             expect(null, reader.authenticate(password));
             expect(null, reader.hasExactly(addresses) ? null : RejectReason.LENGTH);
-            expect(null, reader.read(v3, IpFamily.IPV6, group.high(), group.low(), group.high(), group.low()));
-            refusals += reader.read(wrong, IpFamily.IPV4, 0, 0, 0, 0) == null ? 0 : 1;
+            expect(null, reader.read(v3, IpFamily.IPV6, group.high(), group.low(), group.high(), group.low(), false));
+            refusals += reader.read(wrong, IpFamily.IPV4, 0, 0, 0, 0, false) == null ? 0 : 1;
             backup.advertReceived(now, 200, IpFamily.IPV4, 0, header.source() + 1, INTERVAL);
             master.timerExpired(now);
         }

@@ -49,7 +49,6 @@ class EffectivePriorityTest {
         EffectivePriority effective = EffectivePriority.of(base, trackers);
 
         assertThat(effective).isEqualTo(new EffectivePriority(priority, faults));
-        assertThat(effective.isFault()).isEqualTo(!faults.isEmpty());
     }
 
     @Test

@@ -159,7 +159,7 @@ class AdvertisementReaderTest {
     void aMessageSentToSomebodyElseHasAWrongChecksum() {
         IpAddress other = IpAddress.parse("224.0.0.19");
 
-        assertThat(reader.read(V3.message(), IpFamily.IPV4, 0, V3.source().low(), other.high(), other.low()))
+        assertThat(reader.read(V3.message(), IpFamily.IPV4, 0, V3.source().low(), other.high(), other.low(), false))
                 .isEqualTo(RejectReason.CHECKSUM);
     }
 
@@ -168,7 +168,7 @@ class AdvertisementReaderTest {
     void aMessageToAPeerMayHaveTheGroupInItsChecksum() {
         IpAddress peer = IpAddress.parse("10.77.0.14");
 
-        assertThat(reader.read(V3.message(), IpFamily.IPV4, 0, V3.source().low(), peer.high(), peer.low()))
+        assertThat(reader.read(V3.message(), IpFamily.IPV4, 0, V3.source().low(), peer.high(), peer.low(), false))
                 .isNull();
     }
 
@@ -243,7 +243,13 @@ class AdvertisementReaderTest {
             AdvertisementWriter.encode(advertisement, source, destination, buffer);
 
             assertThat(reader.read(
-                            buffer.flip(), family, source.high(), source.low(), destination.high(), destination.low()))
+                            buffer.flip(),
+                            family,
+                            source.high(),
+                            source.low(),
+                            destination.high(),
+                            destination.low(),
+                            false))
                     .as("seed %d, %s", seed, advertisement)
                     .isNull();
             assertThat(reader.toAdvertisement()).as("seed %d", seed).isEqualTo(advertisement);
@@ -263,7 +269,8 @@ class AdvertisementReaderTest {
                 bytes[3] = (byte) random.nextInt(4);
             }
             IpFamily family = random.nextBoolean() ? IpFamily.IPV4 : IpFamily.IPV6;
-            if (reader.read(ByteBuffer.wrap(bytes), family, random.nextLong(), random.nextLong(), 0, 0) == null) {
+            if (reader.read(ByteBuffer.wrap(bytes), family, random.nextLong(), random.nextLong(), 0, 0, false)
+                    == null) {
                 assertThat(reader.toAdvertisement()).as("seed %d", seed).isNotNull();
             }
         }
@@ -297,7 +304,7 @@ class AdvertisementReaderTest {
         IpAddress source = capture.source();
         IpAddress destination = capture.destination();
         return reader.read(
-                message, capture.family(), source.high(), source.low(), destination.high(), destination.low());
+                message, capture.family(), source.high(), source.low(), destination.high(), destination.low(), false);
     }
 
     private static UnaryOperator<byte[]> change(UnaryOperator<byte[]> change) {

@@ -200,7 +200,7 @@ class HmacAuthenticationTest {
     void aRouterWithoutTrailersRefusesThemOnTheirLength() {
         ByteBuffer packet = ByteBuffer.wrap(draftIpv6());
 
-        assertThat(reader.read(packet, IpFamily.IPV6, SENDER.high(), SENDER.low(), PEER.high(), PEER.low()))
+        assertThat(reader.read(packet, IpFamily.IPV6, SENDER.high(), SENDER.low(), PEER.high(), PEER.low(), false))
                 .isEqualTo(RejectReason.LENGTH);
         assertThat(read(packet, "fe80::10", "fe80::20")).isNull();
         assertThat(reader.hasTrailer()).isTrue();

@@ -5,7 +5,6 @@ import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
 import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
-import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
@@ -88,11 +87,6 @@ public final class VrrpEngine implements AutoCloseable {
      */
     public CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked) {
         return run(() -> manager.apply(spec, tracked));
-    }
-
-    /** As {@link #apply(EngineSpec)}, for instances without groups that start at once. */
-    public CompletableFuture<Void> apply(List<InstanceSpec> instances) {
-        return apply(EngineSpec.of(instances));
     }
 
     /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -57,10 +58,10 @@ class AddressOptionsTest extends TwoEngines {
                 .with(options(Optional.of("eth1:vip"), 253, Optional.of(IpAddress.parse("10.78.0.255")), false));
         VipAddress plain =
                 VipAddress.parse("10.79.0.100/24").with(options(Optional.empty(), 0, Optional.empty(), true));
-        one.apply(List.of(spec().v3(TENTH)
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                         .addresses("10.77.0.100/24")
                         .and(vip, plain)
-                        .build()))
+                        .build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         String expected = "inet 10.78.0.100/24 brd 10.78.0.255 scope link dynamic noprefixroute eth1:vip";
@@ -79,9 +80,9 @@ class AddressOptionsTest extends TwoEngines {
     @Test
     void anIpv6HostAddressIsHeldDeprecated() {
         net.enableIpv6(11);
-        one.apply(List.of(spec().v3(TENTH)
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                         .excluded("fd00:78::100", "fd00:78::101/64")
-                        .build()))
+                        .build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         String shown = net.on(11, "ip -o -6 addr show dev eth0");
@@ -91,10 +92,10 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void itIsPutBackAndAnnouncedOnItsOwnDevice() {
-        one.apply(List.of(spec().v3(TENTH)
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                         .vipLifetime(Duration.ZERO)
                         .and(onEth1())
-                        .build()))
+                        .build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         await().until(() -> has(11));
@@ -109,12 +110,15 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void aReloadMovesAnAddressToAnotherDevice() {
-        one.apply(List.of(spec().v3(TENTH).addresses(VIP + "/24").build())).join();
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).addresses(VIP + "/24").build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
         // On a machine that does not let it be renewed in time it may be gone for a moment, and MASTER entered anew.
         await().until(() -> net.hasAddress(11, VIP));
         Map<VrrpState, Long> before = status(one).transitions();
-        one.apply(List.of(spec().v3(TENTH).addresses().and(onEth1()).build())).join();
+        one.apply(EngineSpec.of(
+                        List.of(spec().v3(TENTH).addresses().and(onEth1()).build())))
+                .join();
         assertThat(first.troubles).isEmpty();
         assertThat(status(one).transitions()).isEqualTo(before);
         assertThat(net.on(11, "ip -o -4 addr show dev eth0")).doesNotContain(VIP);
@@ -123,8 +127,11 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void aDeviceThatIsDownOrMissingIsAFault() {
-        one.apply(List.of(spec().v3(TENTH).priority(200).and(onEth1()).build())).join();
-        two.apply(List.of(spec().v3(TENTH).and(onEth1()).build())).join();
+        one.apply(EngineSpec.of(
+                        List.of(spec().v3(TENTH).priority(200).and(onEth1()).build())))
+                .join();
+        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).and(onEth1()).build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip link set eth1 down");
         awaitState(one, VrrpState.FAULT);
@@ -143,9 +150,10 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void whoLosesAnAddresssDeviceResignsOnItsOwnInterface() {
-        one.apply(List.of(spec().priority(200).and(onEth1()).build())).join();
+        one.apply(EngineSpec.of(List.of(spec().priority(200).and(onEth1()).build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(List.of(spec().and(onEth1()).build())).join();
+        two.apply(EngineSpec.of(List.of(spec().and(onEth1()).build()))).join();
         await().until(() -> status(two).advertsReceived() > 0);
         net.on(11, "ip link set eth1 down");
         awaitState(two, VrrpState.MASTER);
@@ -155,7 +163,8 @@ class AddressOptionsTest extends TwoEngines {
     @Test
     void aDeviceThatIsNotTrackedIsToldOfAndWaitedFor() {
         net.on(11, "ip link del eth1");
-        one.apply(List.of(spec().v3(TENTH).and(untracked()).build())).join();
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).and(untracked()).build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(first.troubles)
                 .singleElement()
@@ -169,7 +178,8 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void anotherHolderOnTheDeviceIsAConflict() {
-        one.apply(List.of(spec().v3(TENTH).and(onEth1()).build())).join();
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).and(onEth1()).build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
         net.on(13, "ip addr add " + VIP + "/24 dev eth1");
         await().untilAsserted(() -> assertThat(status(one).conflicts()).hasSize(1));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -35,9 +36,9 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     @Test
     void aTakeOverIsAnnouncedInBothFormsAndAsOftenAsConfigured() {
         try (Tap tap = new Tap(net, 13, IpFamily.IPV4, List.of(VIP))) {
-            one.apply(List.of(spec().v3(TENTH)
+            one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                             .announcements(once(3, Duration.ZERO, Duration.ZERO))
-                            .build()))
+                            .build())))
                     .join();
             awaitState(one, VrrpState.MASTER);
             await().until(() -> tap.heard.size() == 6);
@@ -49,10 +50,10 @@ class AnnouncementsOnHostsTest extends TwoEngines {
 
     @Test
     void neighboursThatWereToldSomethingElseByAHostThatIsGoneAreMendedByTheRefresh() {
-        one.apply(List.of(spec().v3(TENTH)
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                         .excluded("fd00:77::200/64")
                         .announcements(once(1, Duration.ofSeconds(2), Duration.ZERO))
-                        .build()))
+                        .build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         // What another MASTER announced on its side of a cut, which gave way at the first advert it heard after that.
@@ -72,14 +73,14 @@ class AnnouncementsOnHostsTest extends TwoEngines {
                 .mapToObj(i -> "10.77.0." + (100 + i))
                 .toList();
         try (Tap tap = new Tap(net, 13, IpFamily.IPV4, vips)) {
-            one.apply(IntStream.range(0, instances)
+            one.apply(EngineSpec.of(IntStream.range(0, instances)
                             .mapToObj(i -> spec().name("VI_" + i)
                                     .vrid(i + 1)
                                     .v3(Duration.ofSeconds(1))
                                     .addresses(vips.get(i) + "/24")
                                     .announcements(once(repeat, Duration.ZERO, Duration.ZERO))
                                     .build())
-                            .toList())
+                            .toList()))
                     .join();
             awaitState(one, VrrpState.MASTER);
             int frames = 2 * repeat * instances;
@@ -111,10 +112,10 @@ class AnnouncementsOnHostsTest extends TwoEngines {
         List<String> vips = List.of("fd00:77::101", "fd00:77::102", "fd00:77::103");
         try (Tap tap = new Tap(net, 13, IpFamily.IPV6, vips)) {
             long start = System.nanoTime();
-            one.apply(List.of(spec().ipv6(TENTH)
+            one.apply(EngineSpec.of(List.of(spec().ipv6(TENTH)
                             .addresses(vips.stream().map(vip -> vip + "/64").toArray(String[]::new))
                             .announcements(once(1, Duration.ZERO, Duration.ofMillis(300)))
-                            .build()))
+                            .build())))
                     .join();
             await().until(() -> tap.heard.size() == 3);
             assertThat(tap.heard)
@@ -138,11 +139,13 @@ class AnnouncementsOnHostsTest extends TwoEngines {
         // Eighty frames, of which ten a second may go.
         one.limitAnnouncements(10).join();
         try (Tap tap = new Tap(net, 13, IpFamily.IPV4, vips)) {
-            one.apply(List.of(spec().v3(TENTH).addresses(addresses).build())).join();
+            one.apply(EngineSpec.of(
+                            List.of(spec().v3(TENTH).addresses(addresses).build())))
+                    .join();
             awaitState(one, VrrpState.MASTER);
             await().until(() -> !tap.heard.isEmpty());
-            two.apply(List.of(
-                            spec().priority(200).v3(TENTH).addresses(addresses).build()))
+            two.apply(EngineSpec.of(List.of(
+                            spec().priority(200).v3(TENTH).addresses(addresses).build())))
                     .join();
             awaitState(two, VrrpState.MASTER);
             awaitState(one, VrrpState.BACKUP);

@@ -4,6 +4,7 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.VrrpVersion;
@@ -80,7 +81,7 @@ class DeadMansSwitchTest {
     @Test
     void aLivingMasterKeepsTheAddressForMoreThanItsLifetime() {
         try (VrrpEngine engine = net.engine(11, told)) {
-            engine.apply(List.of(spec().v3(TENTH).build())).join();
+            engine.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
             awaitMaster(engine);
             assertThat(shown()).contains("valid_lft 1sec preferred_lft 1sec").doesNotContain("deprecated");
             await().during(Duration.ofMillis(2_500))
@@ -94,9 +95,9 @@ class DeadMansSwitchTest {
     @Test
     void aRenewalNeverBringsBackWhatWasReleased() {
         try (VrrpEngine engine = net.engine(11, told)) {
-            engine.apply(List.of(spec().v3(TENTH).build())).join();
+            engine.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
             awaitMaster(engine);
-            engine.apply(List.of()).join();
+            engine.apply(EngineSpec.of(List.of())).join();
             await().during(Duration.ofMillis(1_200))
                     .atMost(Duration.ofSeconds(5))
                     .until(() -> !net.hasAddress(11, VIP));
@@ -106,15 +107,17 @@ class DeadMansSwitchTest {
     @Test
     void aReloadTurnsTheLifetimeOffAndOnAgain() {
         try (VrrpEngine engine = net.engine(11, told)) {
-            engine.apply(List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build()))
+            engine.apply(EngineSpec.of(
+                            List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build())))
                     .join();
             awaitMaster(engine);
             assertThat(shown()).contains("valid_lft forever");
-            engine.apply(List.of(
-                            spec().v3(TENTH).vipLifetime(Duration.ofSeconds(30)).build()))
+            engine.apply(EngineSpec.of(List.of(
+                            spec().v3(TENTH).vipLifetime(Duration.ofSeconds(30)).build())))
                     .join();
             await().until(() -> shown().matches("(?s).*valid_lft (30|2\\d)sec.*"));
-            engine.apply(List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build()))
+            engine.apply(EngineSpec.of(
+                            List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build())))
                     .join();
             await().until(() -> shown().contains("valid_lft forever"));
             assertThat(told.transitions).hasSize(2);
@@ -125,7 +128,8 @@ class DeadMansSwitchTest {
     @Test
     void anOwnersOwnAddressStaysForEver() {
         try (VrrpEngine engine = net.engine(11, told)) {
-            engine.apply(List.of(spec().priority(255).addresses("10.77.0.11").build()))
+            engine.apply(EngineSpec.of(
+                            List.of(spec().priority(255).addresses("10.77.0.11").build())))
                     .join();
             awaitMaster(engine);
             assertThat(net.on(11, "ip -o -4 addr show dev eth0")).contains("valid_lft forever");

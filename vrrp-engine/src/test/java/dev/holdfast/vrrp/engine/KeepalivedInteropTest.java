@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -144,7 +145,8 @@ class KeepalivedInteropTest {
     }
 
     private void startOurs(Dialect dialect, int priority) {
-        engine.apply(List.of(dialect.ours().apply(spec().priority(priority)).build()))
+        engine.apply(EngineSpec.of(
+                        List.of(dialect.ours().apply(spec().priority(priority)).build())))
                 .join();
     }
 
@@ -191,7 +193,8 @@ class KeepalivedInteropTest {
     void aKeepalivedThatOwnsTheAddressGetsItBack() throws IOException {
         String own = "10.77.0.12/24";
         startKeepalived(new Dialect("", s -> s, "version 3\nadvert_int 0.1\nmcast_src_ip 10.77.0.12", 100), 255, own);
-        engine.apply(List.of(spec().v3(Duration.ofMillis(100)).addresses(own).build()))
+        engine.apply(EngineSpec.of(
+                        List.of(spec().v3(Duration.ofMillis(100)).addresses(own).build())))
                 .join();
         await().until(() -> ours().advertsReceived() > 0);
 
@@ -214,7 +217,7 @@ class KeepalivedInteropTest {
         assertThat(holds(dialect, 12)).isFalse();
         assertThat(log()).doesNotContain("MASTER STATE");
 
-        engine.apply(List.of()).join();
+        engine.apply(EngineSpec.of(List.of())).join();
         assertThat(holds(dialect, 11)).isFalse();
         await().until(() -> holds(dialect, 12));
         assertThat(log()).as("it need not wait for more than the skew").contains("received priority 0 advertisement");

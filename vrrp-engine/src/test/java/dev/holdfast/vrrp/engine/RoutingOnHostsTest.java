@@ -4,6 +4,7 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.util.List;
@@ -27,7 +28,7 @@ class RoutingOnHostsTest extends TwoEngines {
     @Test
     void theKernelHasEachRouteAsItIsWritten() {
         net.enableIpv6(11);
-        one.apply(List.of(spec().v3(TENTH)
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                         .excluded("fd00:77::100/64")
                         .routes(
                                 "default via 10.77.0.1 src 10.77.0.100 table 100",
@@ -41,7 +42,7 @@ class RoutingOnHostsTest extends TwoEngines {
                                 "fd00:80::/64 via fd00:77::1 src fd00:77::100 metric 7",
                                 "default via fd00:77::1 table 100",
                                 "blackhole fd00:83::/64")
-                        .build()))
+                        .build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(first.troubles).isEmpty();
@@ -65,12 +66,12 @@ class RoutingOnHostsTest extends TwoEngines {
     @Test
     void aMultipathRouteHasAllItsNextHops() {
         net.enableIpv6(11);
-        one.apply(List.of(spec().v3(TENTH)
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                         .routes(
                                 "10.80.0.0/16 metric 5 nexthop via 10.77.0.1 weight 256 nexthop via 10.99.0.1 dev eth0 onlink",
                                 "fd00:80::/64 nexthop via fd00:77::1 nexthop via fd00:77::2 dev eth0 weight 2",
                                 "blackhole 10.83.0.0/16")
-                        .build()))
+                        .build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         // The next check puts this one back, and must leave the others alone.
@@ -89,7 +90,7 @@ class RoutingOnHostsTest extends TwoEngines {
     void theKernelHasEachRuleAsItIsWritten() {
         net.enableIpv6(11);
         String before = rules(11);
-        one.apply(List.of(spec().v3(TENTH)
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                         .rules(
                                 "from 10.77.0.100 table 100",
                                 "to 10.80.0.0/16 table 100000 priority 1001",
@@ -97,7 +98,7 @@ class RoutingOnHostsTest extends TwoEngines {
                                 "from 10.90.0.0/16 blackhole priority 1003",
                                 "from 10.91.0.0/16 unreachable priority 1004",
                                 "from fd00:77::100 prohibit priority 1005")
-                        .build()))
+                        .build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(first.troubles).isEmpty();
@@ -120,8 +121,8 @@ class RoutingOnHostsTest extends TwoEngines {
 
     @Test
     void theyMoveWithTheRole() {
-        one.apply(List.of(routed().priority(200).build())).join();
-        two.apply(List.of(routed().build())).join();
+        one.apply(EngineSpec.of(List.of(routed().priority(200).build()))).join();
+        two.apply(EngineSpec.of(List.of(routed().build()))).join();
         awaitState(one, VrrpState.MASTER);
         assertThat(routes(11)).contains("table 100", "blackhole");
         assertThat(routes(12)).isBlank();
@@ -137,7 +138,7 @@ class RoutingOnHostsTest extends TwoEngines {
 
     @Test
     void whatSomebodyRemovesIsPutBack() {
-        one.apply(List.of(routed().build())).join();
+        one.apply(EngineSpec.of(List.of(routed().build()))).join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip route flush table 100");
         net.on(11, "ip rule del priority 1000");
@@ -154,7 +155,8 @@ class RoutingOnHostsTest extends TwoEngines {
     @Test
     void theRoutesOfAnotherArePreferredNoLongerAndStay() {
         net.on(11, "ip route add default via 10.77.0.2 dev eth0");
-        one.apply(List.of(spec().v3(TENTH).routes("default via 10.77.0.1").build()))
+        one.apply(EngineSpec.of(
+                        List.of(spec().v3(TENTH).routes("default via 10.77.0.1").build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(net.on(11, "ip route get 10.200.0.1")).contains("via 10.77.0.1 ");
@@ -164,9 +166,9 @@ class RoutingOnHostsTest extends TwoEngines {
 
     @Test
     void whatCanNotBeAddedIsToldAndTriedAgain() {
-        one.apply(List.of(spec().v3(TENTH)
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                         .routes("10.80.0.0/16 via 10.78.0.1", "10.81.0.0/16 dev eth1")
-                        .build()))
+                        .build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(first.troubles)
@@ -181,11 +183,11 @@ class RoutingOnHostsTest extends TwoEngines {
 
     @Test
     void aReloadAddsAndRemovesWhatIsDifferent() {
-        one.apply(List.of(routed().build())).join();
+        one.apply(EngineSpec.of(List.of(routed().build()))).join();
         awaitState(one, VrrpState.MASTER);
-        one.apply(List.of(routed().routes("blackhole 10.83.0.0/16", "blackhole 10.84.0.0/16")
+        one.apply(EngineSpec.of(List.of(routed().routes("blackhole 10.83.0.0/16", "blackhole 10.84.0.0/16")
                         .rules()
-                        .build()))
+                        .build())))
                 .join();
         assertThat(routes(11)).contains("10.83.0.0/16", "10.84.0.0/16").doesNotContain("table 100");
         assertThat(rules(11)).doesNotContain("10.77.0.100");
@@ -210,7 +212,7 @@ class RoutingOnHostsTest extends TwoEngines {
         net.on(12, "ip rule add from 10.77.0.100 table 100 protocol 112");
         net.on(12, "ip -6 rule add from fd00::1 table 100 protocol 112");
         net.on(12, "ip rule add from 10.77.0.99 table 100");
-        two.apply(List.of(spec().build())).join();
+        two.apply(EngineSpec.of(List.of(spec().build()))).join();
         assertThat(routes(12)).isBlank();
         assertThat(rules(12)).doesNotContain("proto 112").contains("from 10.77.0.99");
         assertThat(net.on(12, "ip route show")).contains("10.85.0.0/16");
@@ -221,24 +223,26 @@ class RoutingOnHostsTest extends TwoEngines {
         String setting = "cat /proc/sys/net/ipv4/conf/eth0/promote_secondaries";
         net.on(11, "sysctl -qw net.ipv4.conf.eth0.promote_secondaries=0");
         // Of one subnet: the first one's removal would take the others with it.
-        one.apply(List.of(spec().v3(TENTH)
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                         .addresses("10.79.0.1/24", "10.79.0.2/24")
-                        .build()))
+                        .build())))
                 .join();
         assertThat(net.on(11, setting).strip()).isEqualTo("1");
         awaitState(one, VrrpState.MASTER);
-        one.apply(List.of(spec().v3(TENTH).addresses("10.79.0.2/24").build())).join();
+        one.apply(EngineSpec.of(
+                        List.of(spec().v3(TENTH).addresses("10.79.0.2/24").build())))
+                .join();
         assertThat(net.hasAddress(11, "10.79.0.2")).isTrue();
         assertThat(first.troubles).isEmpty();
-        one.apply(List.of(spec().v3(TENTH)
+        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
                         .addresses("10.79.0.2/24")
                         .leaveSecondaries()
-                        .build()))
+                        .build())))
                 .join();
         assertThat(net.on(11, setting).strip()).isEqualTo("0");
 
         net.on(12, "sysctl -qw net.ipv4.conf.eth0.promote_secondaries=1");
-        two.apply(List.of(spec().build())).join();
+        two.apply(EngineSpec.of(List.of(spec().build()))).join();
         two.stop().join();
         assertThat(net.on(12, setting).strip()).isEqualTo("1");
     }

@@ -26,7 +26,7 @@ class ShortOutagesTest extends TwoEngines {
 
     @Test
     void aPortThatForwardsLateDoesNotMoveTheAddress() {
-        two.apply(List.of(spec().v3(TENTH).build())).join();
+        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
         awaitState(two, VrrpState.MASTER);
         startWithDelays(spec().v3(TENTH).priority(150).noPreempt());
         net.on(11, "ip link set eth0 down");
@@ -58,11 +58,13 @@ class ShortOutagesTest extends TwoEngines {
 
     @Test
     void theMasterThatOutlastsASplitIsTold() {
-        one.apply(List.of(spec().v3(TENTH).priority(150).unicast("10.77.0.12").build()))
+        one.apply(EngineSpec.of(List.of(
+                        spec().v3(TENTH).priority(150).unicast("10.77.0.12").build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         net.cut(12, true);
-        two.apply(List.of(spec().v3(TENTH).unicast("10.77.0.11").build())).join();
+        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).unicast("10.77.0.11").build())))
+                .join();
         awaitState(two, VrrpState.MASTER);
         net.cut(12, false);
         awaitState(two, VrrpState.BACKUP);

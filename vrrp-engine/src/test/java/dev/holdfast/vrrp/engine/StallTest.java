@@ -4,6 +4,7 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -47,9 +48,13 @@ class StallTest extends TwoEngines {
 
     @Test
     void aMasterThatSleptGivesUpTheAddressBeforeItSaysAWord() {
-        one.apply(List.of(spec().priority(200).noPreempt().v3(TENTH).build())).join();
+        one.apply(EngineSpec.of(
+                        List.of(spec().priority(200).noPreempt().v3(TENTH).build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(List.of(spec().priority(100).noPreempt().v3(TENTH).build())).join();
+        two.apply(EngineSpec.of(
+                        List.of(spec().priority(100).noPreempt().v3(TENTH).build())))
+                .join();
         await().until(() -> status(two).advertsReceived() > 0);
 
         stallUntil(one, () -> status(two).state() == VrrpState.MASTER && net.hasAddress(12, VIP));
@@ -68,9 +73,11 @@ class StallTest extends TwoEngines {
 
     @Test
     void aBackupThatSleptHearsTheMasterBeforeItJudges() {
-        one.apply(List.of(spec().priority(200).v3(TENTH).build())).join();
+        one.apply(EngineSpec.of(List.of(spec().priority(200).v3(TENTH).build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(List.of(spec().priority(100).v3(TENTH).build())).join();
+        two.apply(EngineSpec.of(List.of(spec().priority(100).v3(TENTH).build())))
+                .join();
         await().until(() -> status(two).advertsReceived() > 0);
         long sent = status(one).advertsSent();
         stallUntil(two, () -> status(one).advertsSent() > sent + 8);
@@ -80,9 +87,9 @@ class StallTest extends TwoEngines {
 
     @Test
     void anAddressThatExpiredInAShortStallIsPutBackAndItIsSaidWhy() {
-        one.apply(List.of(spec().v3(Duration.ofSeconds(1))
+        one.apply(EngineSpec.of(List.of(spec().v3(Duration.ofSeconds(1))
                         .vipLifetime(Duration.ofSeconds(1))
-                        .build()))
+                        .build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         stallUntil(one, () -> !net.hasAddress(11, VIP));
@@ -97,7 +104,8 @@ class StallTest extends TwoEngines {
         one.close();
         Process stopped = EngineProcess.start(net, 11, log, 200, 100);
         await().until(() -> net.hasAddress(11, VIP));
-        two.apply(List.of(spec().priority(100).v3(TENTH).build())).join();
+        two.apply(EngineSpec.of(List.of(spec().priority(100).v3(TENTH).build())))
+                .join();
         await().until(() -> status(two).advertsReceived() > 0);
         TestNet.run("kill -STOP " + stopped.pid());
         awaitState(two, VrrpState.MASTER);

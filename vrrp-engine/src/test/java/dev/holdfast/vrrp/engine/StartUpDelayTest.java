@@ -23,7 +23,7 @@ class StartUpDelayTest extends TwoEngines {
 
     @Test
     void evenAnOwnerOnlyListensAndSaysUntilWhen() {
-        two.apply(List.of(spec().v3(TENTH).build())).join();
+        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
         awaitState(two, VrrpState.MASTER);
         Duration delay = Duration.ofHours(1);
         Instant start = Instant.now();

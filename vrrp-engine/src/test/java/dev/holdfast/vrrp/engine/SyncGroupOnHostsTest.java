@@ -202,7 +202,8 @@ class SyncGroupOnHostsTest extends TwoEngines {
         electFirst();
         net.secondCarrier(11, false);
         awaitState(one, VrrpState.FAULT);
-        one.apply(List.of(outer(200).build(), inner(200).build())).join();
+        one.apply(EngineSpec.of(List.of(outer(200).build(), inner(200).build())))
+                .join();
         await().until(() -> one.status().join().getFirst().state() == VrrpState.MASTER);
         assertThat(one.status().join().getLast().state()).isEqualTo(VrrpState.FAULT);
         assertThat(first.groups.getLast()).isEqualTo("G1 INIT");
@@ -211,7 +212,8 @@ class SyncGroupOnHostsTest extends TwoEngines {
 
     @Test
     void aReloadThatFormsAGroupOfMastersDropsNothing() {
-        one.apply(List.of(outer(200).build(), inner(200).build())).join();
+        one.apply(EngineSpec.of(List.of(outer(200).build(), inner(200).build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
         int before = first.transitions.size();
         one.apply(grouped(outer(200), inner(200))).join();

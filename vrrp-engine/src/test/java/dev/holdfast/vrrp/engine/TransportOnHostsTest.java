@@ -4,6 +4,7 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -33,17 +34,17 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void twoInstancesWithDifferentGroupsShareAnInterface() {
-        one.apply(List.of(
+        one.apply(EngineSpec.of(List.of(
                         spec().priority(200).v3(TENTH).build(),
                         other(spec())
                                 .priority(200)
                                 .v3(TENTH)
                                 .group("224.0.0.99")
-                                .build()))
+                                .build())))
                 .join();
-        two.apply(List.of(
+        two.apply(EngineSpec.of(List.of(
                         spec().v3(TENTH).build(),
-                        other(spec()).v3(TENTH).group("224.0.0.99").build()))
+                        other(spec()).v3(TENTH).group("224.0.0.99").build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         await().untilAsserted(() -> assertThat(two.status().join())
@@ -52,9 +53,9 @@ class TransportOnHostsTest extends TwoEngines {
         assertThat(net.on(12, "ip -4 maddr show dev eth0")).contains("224.0.0.18", "224.0.0.99");
 
         // Whoever goes to another group leaves the one that nobody here needs any more.
-        two.apply(List.of(
+        two.apply(EngineSpec.of(List.of(
                         spec().v3(TENTH).build(),
-                        other(spec()).v3(TENTH).group("224.0.0.98").build()))
+                        other(spec()).v3(TENTH).group("224.0.0.98").build())))
                 .join();
         assertThat(net.on(12, "ip -4 maddr show dev eth0"))
                 .contains("224.0.0.18", "224.0.0.98")
@@ -65,11 +66,12 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void whatIsForAnotherGroupIsRefusedThoughThisHostHearsIt() {
-        one.apply(List.of(spec().priority(255).v3(TENTH).group("224.0.0.99").build()))
+        one.apply(EngineSpec.of(List.of(
+                        spec().priority(255).v3(TENTH).group("224.0.0.99").build())))
                 .join();
-        two.apply(List.of(
+        two.apply(EngineSpec.of(List.of(
                         spec().v3(TENTH).build(),
-                        other(spec()).v3(TENTH).group("224.0.0.99").build()))
+                        other(spec()).v3(TENTH).group("224.0.0.99").build())))
                 .join();
         await().untilAsserted(() -> assertThat(status(two).rejected().getOrDefault(RejectReason.DESTINATION, 0L))
                 .isPositive());
@@ -78,9 +80,11 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void ipv6HasItsOwnGroupToo() {
-        one.apply(List.of(spec().ipv6(TENTH).priority(200).group("ff02::99").build()))
+        one.apply(EngineSpec.of(List.of(
+                        spec().ipv6(TENTH).priority(200).group("ff02::99").build())))
                 .join();
-        two.apply(List.of(spec().ipv6(TENTH).group("ff02::99").build())).join();
+        two.apply(EngineSpec.of(List.of(spec().ipv6(TENTH).group("ff02::99").build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
         await().untilAsserted(() -> assertThat(status(two).advertsReceived()).isGreaterThan(3));
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
@@ -98,22 +102,22 @@ class TransportOnHostsTest extends TwoEngines {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void unicastIsSentWithTheConfiguredTtlAndJudgedByThePeersRange(boolean ipv6) {
-        one.apply(List.of(base(ipv6)
+        one.apply(EngineSpec.of(List.of(base(ipv6)
                         .priority(200)
                         .unicast(host(ipv6, 12), 64, 255, 255)
                         .source(host(ipv6, 11))
-                        .build()))
+                        .build())))
                 .join();
         SpecBuilder receiver = base(ipv6).unicast(host(ipv6, 11), 255, 64, 64).source(host(ipv6, 12));
-        two.apply(List.of(receiver.build())).join();
+        two.apply(EngineSpec.of(List.of(receiver.build()))).join();
         awaitState(one, VrrpState.MASTER);
         await().untilAsserted(() -> assertThat(status(two).advertsReceived()).isGreaterThan(3));
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
         assertThat(status(two).rejected()).isEmpty();
 
-        two.apply(List.of(receiver.unicast(host(ipv6, 11), 255, 65, 255)
+        two.apply(EngineSpec.of(List.of(receiver.unicast(host(ipv6, 11), 255, 65, 255)
                         .source(host(ipv6, 12))
-                        .build()))
+                        .build())))
                 .join();
         awaitState(two, VrrpState.MASTER);
         assertThat(status(two).rejected()).containsOnlyKeys(RejectReason.TTL);
@@ -125,19 +129,19 @@ class TransportOnHostsTest extends TwoEngines {
         // The MASTER asks once for the absent host, and not again during the test.
         net.on(12, "sysctl -qw net.ipv4.neigh.eth0.retrans_time_ms=60000 net.ipv6.neigh.eth0.retrans_time_ms=60000");
         net.cut(11, true);
-        two.apply(List.of(base(ipv6)
+        two.apply(EngineSpec.of(List.of(base(ipv6)
                         .unicast(host(ipv6, 11))
                         .source(host(ipv6, 12))
-                        .build()))
+                        .build())))
                 .join();
         await().until(() -> status(two).advertsSent() > 1);
         net.cut(11, false);
-        one.apply(List.of(base(ipv6)
+        one.apply(EngineSpec.of(List.of(base(ipv6)
                         .priority(150)
                         .noPreempt()
                         .unicast(host(ipv6, 12))
                         .source(host(ipv6, 11))
-                        .build()))
+                        .build())))
                 .join();
         awaitAdvertsAsBackup();
 
@@ -158,14 +162,14 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void deadPeersDoNotHoldUpAdvertsToTheLiving() {
-        one.apply(IntStream.rangeClosed(1, 20)
+        one.apply(EngineSpec.of(IntStream.rangeClosed(1, 20)
                         .mapToObj(id -> base(false)
                                 .name("V" + id)
                                 .vrid(id)
                                 .addresses("10.77.0." + (100 + id) + "/24")
                                 .unicast("10.77.0.21", "10.77.0.22", "10.77.0.23", "10.77.0.12")
                                 .build())
-                        .toList())
+                        .toList()))
                 .join();
         await().until(() -> status(one).advertsSent() > 25 || !first.troubles.isEmpty());
         assertThat(first.troubles).isEmpty();
@@ -173,8 +177,9 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void aUnicastMasterHandsOverToAHostThatSendsByMulticast() {
-        two.apply(List.of(base(false).priority(254).build())).join();
-        one.apply(List.of(base(false).priority(255).unicast("10.77.0.12").build()))
+        two.apply(EngineSpec.of(List.of(base(false).priority(254).build()))).join();
+        one.apply(EngineSpec.of(
+                        List.of(base(false).priority(255).unicast("10.77.0.12").build())))
                 .join();
         await().until(() -> status(two).advertsReceived() > 1);
         assertThat(one.handOver(Optional.empty()).join())
@@ -187,9 +192,11 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void aUnicastInstanceIgnoresOtherRoutersInTheGroup() {
-        two.apply(List.of(base(false).priority(255).addresses("10.77.0.99/24").build()))
+        two.apply(EngineSpec.of(List.of(
+                        base(false).priority(255).addresses("10.77.0.99/24").build())))
                 .join();
-        one.apply(List.of(base(false).unicast("10.77.0.13").hearingAll().build()))
+        one.apply(EngineSpec.of(
+                        List.of(base(false).unicast("10.77.0.13").hearingAll().build())))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(status(one).rejected()).isEmpty();
@@ -198,7 +205,7 @@ class TransportOnHostsTest extends TwoEngines {
     @Test
     void aReflectedAdvertRaisesNoAlarm() {
         net.reflect(11);
-        one.apply(List.of(base(true).build())).join();
+        one.apply(EngineSpec.of(List.of(base(true).build()))).join();
         await().until(() -> status(one).advertsSent() > 3);
         assertThat(status(one).rejected()).isEmpty();
     }
@@ -206,25 +213,27 @@ class TransportOnHostsTest extends TwoEngines {
     @Test
     void aSourceOfMulticastMayBeAnyAddressOfThisHost() {
         net.on(11, "ip addr add 10.77.0.51/24 dev eth0");
-        one.apply(List.of(spec().priority(255).v3(TENTH).source("10.77.0.51").build()))
+        one.apply(EngineSpec.of(List.of(
+                        spec().priority(255).v3(TENTH).source("10.77.0.51").build())))
                 .join();
-        two.apply(List.of(spec().v3(TENTH).build())).join();
+        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
         await().untilAsserted(() -> assertThat(status(two).masterAddress()).hasToString("Optional[10.77.0.51]"));
     }
 
     @Test
     void strictRefusesAnAdvertWithOtherAddressesAndTheUsualOnlyTellsOfIt() {
-        one.apply(List.of(spec().priority(200)
+        one.apply(EngineSpec.of(List.of(spec().priority(200)
                         .v3(TENTH)
                         .addresses("10.77.0.99", "10.77.0.100")
-                        .build()))
+                        .build())))
                 .join();
-        two.apply(List.of(spec().v3(TENTH).build())).join();
+        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
         awaitState(one, VrrpState.MASTER);
         await().untilAsserted(() -> assertThat(second.troubles).hasSize(1));
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
 
-        two.apply(List.of(spec().v3(TENTH).checks(true, false).build())).join();
+        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).checks(true, false).build())))
+                .join();
         awaitState(two, VrrpState.MASTER);
         assertThat(status(two).rejected()).containsOnlyKeys(RejectReason.ADDRESS_LIST);
     }
@@ -232,13 +241,14 @@ class TransportOnHostsTest extends TwoEngines {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aMasterGivesWayWithALastWordOrWithout(boolean lastWord) {
-        one.apply(List.of(spec().priority(255)
+        one.apply(EngineSpec.of(List.of(spec().priority(255)
                         .v3(SLOW)
                         .rivals(new RivalPolicy(false, lastWord))
-                        .build()))
+                        .build())))
                 .join();
         // As an owner too; its address is the higher one.
-        two.apply(List.of(spec().priority(255).v3(TENTH).build())).join();
+        two.apply(EngineSpec.of(List.of(spec().priority(255).v3(TENTH).build())))
+                .join();
         awaitState(one, VrrpState.BACKUP);
         assertThat(status(one).advertsSent()).isEqualTo(lastWord ? 2 : 1);
     }
@@ -246,12 +256,13 @@ class TransportOnHostsTest extends TwoEngines {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aMasterAnswersALosingRivalAtOnceOrKeepsSilent(boolean silent) {
-        two.apply(List.of(spec().priority(255)
+        two.apply(EngineSpec.of(List.of(spec().priority(255)
                         .v3(SLOW)
                         .rivals(new RivalPolicy(silent, true))
-                        .build()))
+                        .build())))
                 .join();
-        one.apply(List.of(spec().priority(255).v3(TENTH).build())).join();
+        one.apply(EngineSpec.of(List.of(spec().priority(255).v3(TENTH).build())))
+                .join();
         if (silent) {
             await().untilAsserted(
                             () -> assertThat(status(two).advertsReceived()).isGreaterThan(5));

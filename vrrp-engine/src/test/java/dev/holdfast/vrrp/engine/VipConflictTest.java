@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.VipConflict;
@@ -72,7 +73,7 @@ class VipConflictTest {
     }
 
     private void startFirst(Side side) {
-        one.apply(List.of(side.spec(100))).join();
+        one.apply(EngineSpec.of(List.of(side.spec(100)))).join();
         awaitMaster(one);
     }
 
@@ -128,7 +129,7 @@ class VipConflictTest {
         }
         startFirst(side);
         try (VrrpEngine two = net.engine(12, second)) {
-            two.apply(List.of(side.spec(90))).join();
+            two.apply(EngineSpec.of(List.of(side.spec(90)))).join();
             awaitMaster(two);
             await().until(() -> !first.conflicts.isEmpty() && !second.conflicts.isEmpty());
             assertThat(first.conflicts).containsExactly(side.isHeldBy(SECOND_MAC));
@@ -151,7 +152,7 @@ class VipConflictTest {
         startFirst(side);
         RecordingListener second = new RecordingListener();
         try (VrrpEngine two = net.engine(12, second)) {
-            two.apply(List.of(side.spec(200))).join();
+            two.apply(EngineSpec.of(List.of(side.spec(200)))).join();
             awaitMaster(two);
             await().during(Duration.ofSeconds(4)).atMost(Duration.ofSeconds(10)).until(() -> first.conflicts.isEmpty());
             assertThat(second.conflicts).isEmpty();
@@ -160,7 +161,9 @@ class VipConflictTest {
 
     @Test
     void anExcludedAddressOfTheOtherFamilyIsWatchedToo() {
-        one.apply(List.of(spec().v3(TENTH).excluded("fd00:77::200/64").build())).join();
+        one.apply(EngineSpec.of(
+                        List.of(spec().v3(TENTH).excluded("fd00:77::200/64").build())))
+                .join();
         awaitMaster(one);
         net.on(12, "ip addr add fd00:77::200/64 dev eth0 nodad");
         await().until(() -> !first.conflicts.isEmpty());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.io.IOException;
@@ -142,7 +143,9 @@ class VirtualMacInteropTest extends TwoEngines {
     void takesOverFromKeepalivedWithTheSameMac(Dialect dialect) throws IOException {
         Process keepalived = startKeepalived(dialect, 150);
         await().until(() -> holds(12, dialect));
-        one.apply(List.of(dialect.ours().apply(spec().priority(100)).build())).join();
+        one.apply(EngineSpec.of(
+                        List.of(dialect.ours().apply(spec().priority(100)).build())))
+                .join();
         await().until(() -> status(one).advertsReceived() > 2);
         assertThat(status(one).state()).isEqualTo(VrrpState.BACKUP);
         Path neighbours = monitorNeighbours();
@@ -168,7 +171,9 @@ class VirtualMacInteropTest extends TwoEngines {
     @ParameterizedTest
     @MethodSource("dialects")
     void keepalivedObeysAndTakesOverWithTheSameMac(Dialect dialect) throws IOException {
-        one.apply(List.of(dialect.ours().apply(spec().priority(150)).build())).join();
+        one.apply(EngineSpec.of(
+                        List.of(dialect.ours().apply(spec().priority(150)).build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
         startKeepalived(dialect, 100);
         await().until(() -> Files.readString(folder.resolve("keepalived.log")).contains("Entering BACKUP STATE"));
@@ -178,12 +183,14 @@ class VirtualMacInteropTest extends TwoEngines {
         Path neighbours = monitorNeighbours();
         ping(dialect);
 
-        one.apply(List.of()).join();
+        one.apply(EngineSpec.of(List.of())).join();
         await().until(() -> holds(12, dialect));
         ping(dialect);
         await().until(() -> net.whereIs(dialect.mac()) == 12);
 
-        one.apply(List.of(dialect.ours().apply(spec().priority(150)).build())).join();
+        one.apply(EngineSpec.of(
+                        List.of(dialect.ours().apply(spec().priority(150)).build())))
+                .join();
         awaitState(one, VrrpState.MASTER);
         await().until(() -> !holds(12, dialect));
         ping(dialect);

@@ -42,9 +42,4 @@ public record ObservedAdvert(
     public ObservedAdvert {
         addresses = Set.copyOf(addresses);
     }
-
-    /** An advertisement with the usual settings. */
-    public ObservedAdvert(IpAddress source, int virtualRouterId, int priority, Set<IpAddress> addresses) {
-        this(source, virtualRouterId, priority, addresses, Settings.USUAL);
-    }
 }

@@ -46,7 +46,6 @@ public final class Libc {
     private static final MethodHandle SENDTO = link("sendto", ON_BUFFERS);
     private static final MethodHandle SENDMSG = link("sendmsg", ON_BUFFERS);
     private static final MethodHandle RECV = link("recv", ON_BUFFERS);
-    private static final MethodHandle READ = link("read", ON_BUFFERS);
     private static final MethodHandle CLOSE = link("close", ON_BUFFERS);
 
     private static final MethodHandle SOCKET = link("socket", ON_NUMBERS);
@@ -201,16 +200,6 @@ public final class Libc {
         try {
             return orErrno((long) RECV.invokeExact(
                     callState, (long) fd, data, data.byteSize(), (long) flags, MemorySegment.NULL, 0L));
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
-    }
-
-    /** read(2) into the whole segment: the number of bytes read, or -errno. */
-    public long read(int fd, MemorySegment data) {
-        try {
-            return orErrno(
-                    (long) READ.invokeExact(callState, (long) fd, data, data.byteSize(), 0L, MemorySegment.NULL, 0L));
         } catch (Throwable t) {
             throw unexpected(t);
         }

@@ -10,9 +10,4 @@ import dev.holdfast.vrrp.net.IpFamily;
  * @param virtualRouterId 1..255
  * @param number usually 0; counts up for further instances that differ only in their peers
  */
-public record RouterId(String interfaceName, IpFamily family, int virtualRouterId, int number) {
-    /** The id of an instance that shares its virtual router id with no other. */
-    public RouterId(String interfaceName, IpFamily family, int virtualRouterId) {
-        this(interfaceName, family, virtualRouterId, 0);
-    }
-}
+public record RouterId(String interfaceName, IpFamily family, int virtualRouterId, int number) {}

@@ -44,11 +44,6 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
         return (family == IpFamily.IPV4 ? "vrrp." : "vrrp6.") + virtualRouterId;
     }
 
-    /** The default virtual MAC of an instance. */
-    public static VirtualMac of(IpFamily family, int virtualRouterId) {
-        return new VirtualMac(nameOf(family, virtualRouterId), addressOf(family, virtualRouterId), Transmit.VIRTUAL);
-    }
-
     /**
      * Reads six bytes in hexadecimal with colons between them.
      *

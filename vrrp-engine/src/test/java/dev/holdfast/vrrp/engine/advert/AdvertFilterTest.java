@@ -71,7 +71,7 @@ class AdvertFilterTest {
         AdvertisementReader reader = new AdvertisementReader();
         ByteBuffer bytes = ByteBuffer.allocate(64);
         AdvertisementWriter.encode(sender.build().advertisement(100), SENDER, Advertisement.GROUP_IPV4, bytes);
-        assertThat(reader.read(bytes.flip(), IpFamily.IPV4, 0, SENDER.low(), 0, Advertisement.GROUP_IPV4.low()))
+        assertThat(reader.read(bytes.flip(), IpFamily.IPV4, 0, SENDER.low(), 0, Advertisement.GROUP_IPV4.low(), false))
                 .isNull();
         AdvertFilter filter = new AdvertFilter(receiver.build());
         assertThat(filter.check(reader, IpFamily.IPV4, 0, SENDER.low(), false)).isEqualTo(expected);
