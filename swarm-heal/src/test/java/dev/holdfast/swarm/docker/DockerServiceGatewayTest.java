@@ -112,9 +112,6 @@ class DockerServiceGatewayTest {
                 .allMatch(check -> !check.good() && check.text().contains("docker restart proxy"));
     }
 
-    private static EngineService withSpec(String spec) throws IOException {
-        return EngineJson.JSON.readValue("{\"Spec\":" + spec + "}", EngineService.class);
-    }
 
     @ParameterizedTest
     @CsvSource({"other, false", "holdfast.pin, true"})
