@@ -14,8 +14,8 @@ services:
     # SETUID, SETGID and KILL are only for scripts with "user = NAME".
     cap_add: [NET_ADMIN, NET_RAW, SYS_NICE, SETUID, SETGID, KILL]
     security_opt: ["no-new-privileges:true"]
-    # Restarts with the engine, and stays down only if it was stopped by hand.
-    restart: unless-stopped
+    # A heal restarts Docker, and the agent must come back to finish it.
+    restart: always
     # A hand-over takes a second or two. The agent needs at most 30 s to stop.
     stop_grace_period: 40s
     volumes:

@@ -48,9 +48,12 @@ public final class AgentCluster {
         return agent;
     }
 
-    /** The same on the host of an engine, whose socket is not at the usual place. */
+    /** The same on the host of an engine, whose socket is not at the usual place, and which has no systemd. */
     public AgentProcess add(Dockerd engine, String keys) {
-        return add(engine.host(), "holdfast.swarm.docker-host = \"" + engine.url() + "\"\n" + keys);
+        return add(
+                engine.host(),
+                "holdfast.swarm.docker-host = \"" + engine.url() + "\"\nholdfast.swarm." + engine.restartSetting()
+                        + "\n" + keys);
     }
 
     /** The faster way of automation: lines for a configuration that give each host the same secret. */

@@ -200,7 +200,7 @@ public final class Dockerd implements AutoCloseable {
     private void writeRestartScript() {
         String script = """
                 cd %s && touch restart && date +%%s >>restarts && nsenter --pid=/proc/%d/ns/pid_for_children \
-                  sh -c 'read -r engine <pid; kill $engine && while kill -0 $engine 2>/dev/null; do sleep 1; done'
+                  sh -c 'read -r engine <pid; kill $engine && while kill -0 $engine 2>/dev/null; do sleep 0.2; done'
                 """.formatted(folder, process().pid());
         try {
             Files.writeString(folder.resolve(RESTART_SCRIPT), script);

@@ -55,10 +55,8 @@ public final class Ingress {
         awaitAnswers("the service is made", managers, made);
         AgentCluster joined = new AgentCluster();
         List<AgentProcess> agents = managers.stream()
-                .map(engine -> joined.add(
-                        engine,
-                        "holdfast.swarm { heal { hold = 5s, patience = 0s }, %s }".formatted(engine.restartSetting())
-                                + AgentCluster.PREEMPT))
+                .map(engine ->
+                        joined.add(engine, "holdfast.swarm.heal { hold = 5s, patience = 0s }" + AgentCluster.PREEMPT))
                 .toList();
         cluster.lab().awaitSoleHolder(managers.getFirst().host(), VIP, LIMIT);
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));

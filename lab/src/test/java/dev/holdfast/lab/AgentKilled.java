@@ -16,11 +16,11 @@ import java.util.function.Predicate;
  * is forced once in all, whatever the agent still knew.
  */
 enum AgentKilled implements SwarmTrial.Story {
-    /** It knows that there is no leader, and waits. */
+    /** It has taken the address, and waits for the hold. */
     HOLDING("agent killed while it waits") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
-            trial.agent(survivor).process().awaitLine("[hold]", SwarmTrial.RAFT);
+            trial.agent(survivor).process().awaitLine("Entering MASTER STATE", SwarmTrial.RAFT);
         }
     },
     /** It has written down that it is about to force, and the engine does not know yet. */

@@ -223,6 +223,17 @@ class ContainerTest {
         }
         survivor.docker("node", "update", "--availability=active", "c");
         formCluster(lab, engines);
+        String file = "host/etc/holdfast/holdfast.conf";
+        survivor.host()
+                .write(
+                        file,
+                        survivor.host().read(file)
+                                + """
+
+        holdfast.swarm.heal.restart-engine = ["/bin/sh", "-c", "cd %s && touch restart && kill $(cat pid) && exec sleep 60"]
+        """.formatted(survivor.data().getParent()));
+        survivor.docker("exec", "holdfast", "holdfast", "reload");
+        String started = state(survivor, "StartedAt");
 
         for (Dockerd lost : engines.subList(0, 2)) {
             lost.host().link().cut();
@@ -240,6 +251,15 @@ class ContainerTest {
                 "the pin", LONG, () -> survivor.get("/services/db").toString().contains("node.hostname"));
         signalAgent(survivor, "CONT");
 
+        Await.until(
+                "the end of the heal",
+                LONG,
+                () -> survivor.host()
+                        .read("host/var/lib/holdfast/heal-journal.jsonl")
+                        .contains("quorum healed"));
+        assertThat(state(survivor, "StartedAt"))
+                .as("the container's start after the restart of Docker")
+                .isNotEqualTo(started);
         Await.until("a leader", LONG, () -> Swarm.leads(survivor));
         Await.until("the service on the survivor", LONG, () -> runs(survivor, "web"));
         assertThat(survivor.forceCalls()).isEqualTo(1);

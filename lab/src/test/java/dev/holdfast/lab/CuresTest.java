@@ -22,7 +22,7 @@ class CuresTest {
     /** The worker knew only the lost manager when it started, and looks for gossip nowhere else. */
     @Test
     @Tag("soak")
-    void aWorkerThatNeverKnewTheSurvivorIsNamed(Lab lab) throws Exception {
+    void aWorkerThatNeverKnewTheSurvivorIsDrainedAndRestarted(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a worker never knew the survivor",
                 lab,
@@ -35,21 +35,24 @@ class CuresTest {
                     AgentProcess agent = trial.agent(survivor);
                     agent.awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
                     Await.until("two managers", SwarmTrial.RAFT, () -> SwarmCluster.reachableManagers(survivor) == 2);
-                    trial.configure(survivor, survivor.restartSetting());
+                    survivor.docker("node", "update", "--availability=pause", "m1");
+                    survivor.docker("node", "update", "--availability=pause", "w1");
+                    Swarm.createWebService(
+                            survivor, "db", List.of("--mount=src=db,dst=/data", "--restart-condition=on-failure"));
+                    String before = awaitAnother(worker, "db", "");
+                    survivor.docker("node", "update", "--availability=active", "w1");
                     trial.agent(first).close();
                     first.kill();
-                    agent.process()
-                            .awaitLine("restart Docker on " + worker.host().name(), CURE);
-                    Await.holdsFor("the engines stay apart", SwarmTrial.RAFT, () -> gossipPeers(survivor) == 1);
-                    worker.stop();
-                    worker.restart(lab);
+                    trial.agent(worker).process().awaitLine("Swarm: restart-engine", CURE);
+                    awaitAnother(worker, "db", before);
                     Await.untilEqual(
                             "missing answers",
                             SwarmTrial.REUNION,
                             () -> ServiceClient.unanswered(
                                     trial.cluster(), trial.cluster().workers()),
                             List.of());
-                    assertThat(agent.log()).doesNotContain("Swarm: restart-engine");
+                    assertThat(worker.upheavals()).hasSize(1);
+                    assertThat(survivor.docker("volume", "ls", "--quiet")).isEmpty();
                 });
     }
 
@@ -60,7 +63,7 @@ class CuresTest {
     /** Two lost hosts return while the one that healed is off. Raft merges when it is back, but the engines' gossip does not. */
     @Test
     @Tag("soak")
-    void aSplitOverlayNetworkIsJoinedByOneRestartOfAnEngine(Lab lab) throws Exception {
+    void aSplitOverlayNetworkIsJoinedByARestart(Lab lab) throws Exception {
         SwarmTrial.run(
                 "the overlay network splits after a power cycle",
                 lab,
@@ -88,42 +91,8 @@ class CuresTest {
                     trial.assertWholeAgain(Instant.now());
 
                     Instant start = Instant.now();
-                    for (Dockerd engine : trial.managers()) {
-                        engine.docker(
-                                "run",
-                                "--detach",
-                                "--name",
-                                "own",
-                                "--network",
-                                "none",
-                                Dockerd.IMAGE,
-                                "/bin/busybox",
-                                "sleep",
-                                "9000");
-                    }
-                    // The command stops the engine, and the test starts it again as a supervisor would.
-                    trial.managers()
-                            .forEach(engine -> trial.configure(
-                                    engine, "heal.restart-engine = [\"/bin/kill\", \"%d\"]".formatted(engine.pid())));
-                    Await.until(
-                            "an agent to spare the container outside of the Swarm",
-                            CURE.multipliedBy(2),
-                            () -> trial.managers().stream()
-                                    .anyMatch(
-                                            engine -> trial.agent(engine).log().contains("[restart-unsafe]")));
-                    trial.managers().forEach(engine -> engine.docker("rm", "--force", "own"));
-                    Dockerd stopped = Await.value(
-                            "an agent to stop its engine",
-                            CURE,
-                            () -> trial.managers().stream()
-                                    .filter(engine -> !engine.process().isAlive())
-                                    .findFirst()
-                                    .orElse(null));
-                    assertThat(trial.agent(stopped).log()).contains("the overlay network is split");
-                    stopped.restart(lab);
-                    Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
+                    Await.untilEqual("missing answers", CURE, () -> unanswered(trial), List.of());
                     trial.took("restart-engine", start);
-                    assertThat(stopped).isSameAs(healer);
                 });
     }
 
@@ -237,14 +206,13 @@ class CuresTest {
 
     @Test
     @Tag("soak")
-    void aStandaloneContainerThatAForceCutOffIsReportedAndTheAdviceHelps(Lab lab) throws Exception {
+    void aStandaloneContainerIsBackOnItsOverlayNetworkAfterAHeal(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a force cuts a standalone container off its overlay network",
                 lab,
                 Setup.of(2).withClient(),
                 trial -> {
                     Dockerd survivor = trial.manager(2);
-                    AgentProcess agent = trial.agent(survivor);
                     survivor.docker("network", "create", "--driver", "overlay", "--attachable", "front");
                     survivor.docker(
                             "run",
@@ -257,24 +225,34 @@ class CuresTest {
                             "-f");
                     BooleanSupplier found = () ->
                             survivor.dockerSucceeds("exec", "proxy", "nslookup", "-type=a", "proxy.", "127.0.0.11");
-                    String advice = "docker restart proxy";
                     assertThat(found.getAsBoolean()).isTrue();
-                    assertThat(agent.tryCommand("status").out()).doesNotContain(advice);
+                    survivor.docker(
+                            "run",
+                            "-d",
+                            "--name=retired",
+                            "--restart=always",
+                            "--stop-signal=KILL",
+                            Dockerd.IMAGE,
+                            "/bin/busybox",
+                            "httpd",
+                            "-f");
+                    survivor.docker("stop", "retired");
+                    Swarm.createService(
+                            survivor,
+                            "slow",
+                            List.of("--constraint=node.hostname==m2", "--stop-grace-period=30s"),
+                            "sleep",
+                            "9000");
+                    String slow = awaitAnother(survivor, "slow", "");
 
                     QuorumLoss.loseForGood(trial, List.of(trial.manager(1)));
 
-                    Await.until(
-                            "status to report it",
-                            CURE,
-                            () -> agent.tryCommand("status").out().contains(advice));
-                    assertThat(found.getAsBoolean()).isFalse();
-
-                    survivor.docker("restart", "--time=0", "proxy");
-                    assertThat(found.getAsBoolean()).isTrue();
-                    Await.until(
-                            "the advice to end",
-                            CURE,
-                            () -> !agent.tryCommand("status").out().contains(advice));
+                    Await.until("the container to find its name", SwarmTrial.RAFT, found);
+                    awaitAnother(survivor, "slow", slow);
+                    assertThat(survivor.docker("ps", "--format={{.Names}}")).doesNotContain("retired");
+                    assertThat(survivor.upheavals())
+                            .as("one force and one restart")
+                            .hasSize(2);
                 });
     }
 
@@ -289,8 +267,10 @@ class CuresTest {
     }
 
     private static List<String> containers(Dockerd engine, String service) {
-        return engine.docker("ps", "--quiet", "--filter", "name=" + service + "\\.")
-                .lines()
+        return engine.get("/containers/json")
+                .valueStream()
+                .filter(container -> container.at("/Names/0").asText().startsWith("/" + service + "."))
+                .map(container -> container.path("Id").asText())
                 .sorted()
                 .toList();
     }

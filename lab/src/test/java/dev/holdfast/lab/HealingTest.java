@@ -30,7 +30,10 @@ class HealingTest {
 
     private AgentProcess agent(Dockerd engine, int priority, String inSwarm) {
         Host host = engine.host();
-        return joined.add(host, SwarmStatesTest.config(host, priority, engine.url(), inSwarm) + AgentCluster.PREEMPT);
+        return joined.add(
+                host,
+                SwarmStatesTest.config(host, priority, engine.url(), engine.restartSetting() + "\n" + inSwarm)
+                        + AgentCluster.PREEMPT);
     }
 
     @Test
@@ -67,7 +70,8 @@ class HealingTest {
         agentA.awaitSwarmState("NO_LEADER", RAFT);
         agentA.awaitRefusal("witness-silent", RAFT);
 
-        agentB.reload(SwarmStatesTest.config(b, 100, engineB.url(), ""));
+        agentB.reload(SwarmStatesTest.config(b, 100, engineB.url(), engineB.restartSetting()));
+        agentB.process().awaitLine("quorum healed", RAFT.multipliedBy(2));
         Await.until("b to lead a Swarm that works", RAFT, () -> Swarm.leads(engineB));
         agentB.awaitSwarmState("HAS_LEADER", RAFT);
         Await.untilEqual("b's secrets", RAFT, () -> Swarm.secrets(engineB), List.of("password"));

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.SwarmTrial.Setup;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Order;
@@ -24,16 +23,19 @@ class LoadBalancerAfterForceTest {
     void theEngineIsRestartedRightAfterTheForce(Lab lab) throws Exception {
         SwarmTrial.run("a force with an ingress port", lab, Setup.of(2).withWorkers(1), trial -> {
             Dockerd survivor = trial.manager(1);
-            trial.configure(survivor, survivor.restartSetting());
+
             startReloadedProxy(survivor);
             loseTheOtherManager(trial);
-            trial.agent(survivor).process().awaitLine("quorum healed", SwarmTrial.RAFT);
-            assertThat(survivor.get("/containers/proxy/json")
+            trial.agent(survivor).process().awaitLine("quorum healed", SwarmTrial.REUNION);
+            Await.untilEqual(
+                    "the proxy",
+                    SwarmTrial.SOON,
+                    () -> survivor.get("/containers/proxy/json")
                             .at("/State/Status")
-                            .asText())
-                    .isEqualTo("running");
+                            .asText(),
+                    "running");
             awaitWorkerReached(trial, survivor);
-            assertThat(trial.agent(survivor).log()).containsOnlyOnce("[stale-load-balancer]");
+            assertThat(survivor.upheavals()).as("one force and one restart").hasSize(2);
             trial.assertForces(1);
             trial.assertKept(survivor);
         });
@@ -49,11 +51,13 @@ class LoadBalancerAfterForceTest {
                 trial -> {
                     Dockerd survivor = trial.manager(1);
                     AgentProcess agent = trial.agent(survivor);
+                    trial.configure(survivor, "heal.restart-engine = []");
                     loseTheOtherManager(trial);
                     agent.process().awaitLine("since a force, connections", SwarmTrial.REUNION);
                     replaceTask(survivor);
                     assertThat(reachesWorker(survivor)).isFalse();
-                    trial.configure(survivor, survivor.restartSetting());
+
+                    trial.configure(survivor, "");
                     agent.process().awaitLine("succeeded", SwarmTrial.REUNION);
 
                     awaitWorkerReached(trial, survivor);
@@ -70,19 +74,15 @@ class LoadBalancerAfterForceTest {
                 trial -> {
                     Dockerd survivor = trial.manager(3);
                     List<Dockerd> lost = trial.managersBut(List.of(survivor));
-                    Runnable allowRestarts =
-                            () -> trial.managers().forEach(engine -> trial.configure(engine, engine.restartSetting()));
                     publishPage(trial);
-                    allowRestarts.run();
+
                     lost.forEach(engine -> engine.host().link().cut());
-                    trial.agent(survivor).process().awaitLine("[stale-load-balancer]", SwarmTrial.REUNION);
+                    trial.agent(survivor).process().awaitLine("Swarm: restart-engine", SwarmTrial.REUNION);
                     Instant back = Instant.now();
                     lost.forEach(engine -> engine.host().link().mend());
                     trial.assertWholeAgain(back);
-                    // The survivor's engine has a new process id.
-                    allowRestarts.run();
-                    // Docker 26 may leave the survivor out of the gossip, until its agent restarts the engine once
-                    // more.
+
+                    // Docker 26 may leave the survivor out of the gossip, until another agent restarts its engine.
                     Await.untilEqual("nodes that gossip", CuresTest.CURE, () -> CuresTest.gossipPeers(survivor), 4);
                     trial.took("gossip", back);
                     trial.giveForcesTheirTime();
@@ -101,9 +101,9 @@ class LoadBalancerAfterForceTest {
                 trial -> {
                     Dockerd survivor = trial.manager(1);
                     AgentProcess agent = trial.agent(survivor);
-                    trial.configure(survivor, survivor.restartSetting());
+
                     loseTheOtherManager(trial);
-                    agent.process().awaitLine("[stale-load-balancer]", SwarmTrial.REUNION);
+                    agent.process().awaitLine("Swarm: restart-engine", SwarmTrial.REUNION);
                     Await.until("the engine to stop", SwarmTrial.SOON, () -> !survivor.dockerSucceeds("version"));
                     agent.close();
                     agent.restart();
@@ -144,19 +144,16 @@ class LoadBalancerAfterForceTest {
                 trial -> {
                     Dockerd survivor = trial.manager(1);
                     AgentProcess agent = trial.agent(survivor);
-                    trial.configure(survivor, survivor.restartSetting());
+
                     trial.agent(trial.manager(2)).close();
                     trial.manager(2).kill();
                     agent.process().awaitLine("Swarm: force:", SwarmTrial.REUNION);
-                    Instant forced = Instant.now();
+
                     String slowDown = "for i in $(seq 20); do kill -STOP $0; sleep 0.6; kill -CONT $0; sleep 0.1; done";
                     survivor.host().exec("sh", "-c", slowDown, String.valueOf(survivor.pid()));
                     agent.process().awaitLine("quorum healed", SwarmTrial.REUNION);
-                    Instant healed = Instant.now();
-                    assertThat(CuresTest.gossipPeers(survivor)).isPositive();
-                    if (agent.log().contains("[gossip-dead]")) {
-                        trial.took("restart-engine", Duration.between(forced, healed));
-                    }
+
+                    Await.until("gossip", SwarmTrial.SOON, () -> CuresTest.gossipPeers(survivor) > 0);
                     trial.assertForces(1);
                     trial.assertKept(survivor);
                 });

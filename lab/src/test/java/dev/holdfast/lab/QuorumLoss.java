@@ -66,11 +66,21 @@ enum QuorumLoss implements SwarmTrial.Story {
     static void awaitHealed(SwarmTrial trial, Dockerd survivor, Instant since, Duration reactionLimit) {
         // The engine itself is the last to know: it takes up to half a minute to miss its leader, and tries to elect
         // one.
-        trial.agent(survivor).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
+        Await.until(
+                survivor.host() + " to miss its leader",
+                SwarmTrial.RAFT,
+                () -> trial.logged(survivor, since, line -> line.contains("Swarm: NO_LEADER"))
+                                .isPresent()
+                        || trial.agent(survivor).swarmStateIs("NO_LEADER"));
         Instant known = Instant.now();
         trial.took("no leader", Duration.between(since, known));
         SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
         Duration reaction = trial.took("healed after that", known);
+        Await.until(
+                "the end of the heal",
+                SwarmTrial.RAFT,
+                () -> trial.logged(survivor, since, line -> line.contains("quorum healed"))
+                        .isPresent());
         trial.assertKept(survivor);
         assertThat(reaction)
                 .as("from knowing that there is no leader to leading")

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 @Tag("swarm-matrix")
 @Tag("soak")
 class StacksSoakTest {
-    private static final Setup SETUP = Setup.of(2).withWorkers(1).withRestarts();
+    private static final Setup SETUP = Setup.of(2).withWorkers(1);
 
     @Test
     void ordinaryStacksAreHealed(Lab lab) throws Exception {

@@ -39,7 +39,7 @@ class SwarmMatrixSoakTest {
     }
 
     private static void run(String name, Lab lab, Setup setup, SwarmTrial.Story story) throws Exception {
-        SwarmTrial.run(name, lab, setup.withClient().withRestarts(), story);
+        SwarmTrial.run(name, lab, setup.withClient(), story);
     }
 
     static Stream<Arguments> leaderLosses() {

@@ -35,31 +35,26 @@ final class SwarmTrial {
      * @param hold of healing
      * @param proxies whether somebody stands between each agent and its engine: {@link #proxy}
      * @param served whether there are services that talk to each other, and a client that lives from them
-     * @param restarts whether each agent can restart its engine, as on a host with systemd
      */
-    record Setup(int managers, int workers, Duration hold, boolean proxies, boolean served, boolean restarts) {
+    record Setup(int managers, int workers, Duration hold, boolean proxies, boolean served) {
         static Setup of(int managers) {
-            return new Setup(managers, 0, Duration.ofSeconds(5), false, false, false);
+            return new Setup(managers, 0, Duration.ofSeconds(5), false, false);
         }
 
         Setup withWorkers(int count) {
-            return new Setup(managers, count, hold, proxies, served, restarts);
+            return new Setup(managers, count, hold, proxies, served);
         }
 
         Setup withHold(Duration time) {
-            return new Setup(managers, workers, time, proxies, served, restarts);
+            return new Setup(managers, workers, time, proxies, served);
         }
 
         Setup withProxies() {
-            return new Setup(managers, workers, hold, true, served, restarts);
+            return new Setup(managers, workers, hold, true, served);
         }
 
         Setup withClient() {
-            return new Setup(managers, workers, hold, proxies, true, restarts);
-        }
-
-        Setup withRestarts() {
-            return new Setup(managers, workers, hold, proxies, served, true);
+            return new Setup(managers, workers, hold, proxies, true);
         }
     }
 
@@ -145,11 +140,9 @@ final class SwarmTrial {
         }
     }
 
-    /** An agent that may restart its engine does so only for the damage of a force. */
+    /** An agent restarts its engine only for the damage of a force. */
     private void assertNoNeedlessRestart() {
-        if (!setup.restarts()) {
-            return;
-        }
+
         agents.forEach((engine, agent) -> agent.host()
                 .read("state/heal-journal.jsonl")
                 .lines()
@@ -231,7 +224,7 @@ final class SwarmTrial {
                         setup.proxies() ? proxy(engine).url() : engine.url(),
                         setup.hold().toSeconds(),
                         BOOT_GRACE.toSeconds(),
-                        setup.restarts() ? engine.restartSetting() : "",
+                        engine.restartSetting(),
                         swarm);
     }
 

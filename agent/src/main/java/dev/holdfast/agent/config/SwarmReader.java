@@ -81,8 +81,9 @@ final class SwarmReader {
         backoff.finish();
         Duration grace = heal.duration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
         Duration patience = heal.duration("patience", Duration.ZERO, DAY, defaults.patience());
-        // An engine on a non-default socket has a different systemd unit, or none. A container has no systemctl.
-        boolean hasSystemd = Files.isExecutable(Path.of(HealConfig.RESTART_BY_SYSTEMD.getFirst()));
+        // An engine on a non-default socket has a different systemd unit, or none. A container can't see the host's.
+        boolean hasSystemd = environment.containsKey("HOLDFAST_CONTAINER")
+                || Files.isExecutable(Path.of(HealConfig.RESTART_BY_SYSTEMD.getFirst()));
         List<String> defaultRestart = isDefaultSocket && hasSystemd ? HealConfig.RESTART_BY_SYSTEMD : List.of();
         List<String> restart = heal.isEmptyList("restart-engine")
                 ? List.of()

@@ -8,6 +8,8 @@ import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.docker.EngineClient;
+import dev.holdfast.swarm.docker.HostCommand;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
@@ -52,6 +54,9 @@ public final class ThisHost implements HostGateway {
 
     @Override
     public ApiReply<String> restartEngine(List<String> command) {
+        if (System.getenv().containsKey("HOLDFAST_CONTAINER")) {
+            return HostCommand.restartDocker(new EngineClient(dockerHost), command, COMMAND_TIMEOUT);
+        }
         AtomicReference<ScriptResult> result =
                 new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, List.of("interrupted")));
         try {

@@ -28,8 +28,8 @@ final class Machines {
         AgentCluster joined = new AgentCluster();
         for (Dockerd engine : cluster.engines()) {
             if (keeper == Keeper.HOLDFAST) {
-                // Stands in for systemctl. All times and policies are the defaults.
-                agents.put(engine, joined.add(engine, "holdfast.swarm." + engine.restartSetting() + "\n"));
+                // All times and policies are the defaults.
+                agents.put(engine, joined.add(engine, ""));
                 keepers.put(engine, agent(engine).process());
             } else {
                 startKeeper(engine);

@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import dev.holdfast.swarm.docker.EngineJson.EngineTask;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -111,7 +110,6 @@ class DockerServiceGatewayTest {
                 .hasSize(dropped)
                 .allMatch(check -> !check.good() && check.text().contains("docker restart proxy"));
     }
-
 
     @ParameterizedTest
     @CsvSource({"other, false", "holdfast.pin, true"})
