@@ -1,11 +1,13 @@
 package dev.holdfast.swarm.core.address;
 
 import dev.holdfast.swarm.core.cluster.Claimant.State;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.Serving.Claim;
 import dev.holdfast.swarm.core.peer.Serving.Kind;
 import dev.holdfast.swarm.core.peer.Serving.Part;
 import dev.holdfast.swarm.core.peer.Serving.Router;
+import dev.holdfast.swarm.core.rules.RejoinGossip;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Following;
@@ -22,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -109,7 +112,9 @@ public final class AddressPolicy {
         State state = Serving.bestState(here.stream());
         List<Integer> claimed = Serving.limited(here.stream().flatMap(claim -> claim.ports().stream()));
         Lag lag = ports.lag(router, owner == null ? ports.everywhere() : claimed, state, last.lag());
-        Verdict verdict = byContainers(router, state, claimed, owner, last).orElseGet(() -> byPorts(router, lag));
+        Verdict verdict = byContainers(router, state, claimed, owner, last)
+                .or(() -> byOverlay(router))
+                .orElseGet(() -> byPorts(router, lag));
         Moment now = world.now();
         boolean changed = verdict.fitness() != last.fitness();
         boolean handsOver = verdict.handOver()
@@ -144,6 +149,16 @@ public final class AddressPolicy {
         return betterElsewhere && world.answer(new Question.Claimants()).isPresent()
                 ? Optional.of(new Verdict(Fitness.OUTDONE, describe(state), true))
                 : Optional.empty();
+    }
+
+    /** A proxy on a node that a force has cut off still accepts connections, but reaches none of the services that the heal brings back. */
+    private Optional<Verdict> byOverlay(Router router) {
+        List<Integer> counted = Objects.requireNonNullElse(ports.everywhere(), List.of());
+        return RejoinGossip.unreachedHealer(world)
+                .map(AgentReport::serving)
+                .filter(_ -> router.kind() == Kind.CONFIGURED && !counted.isEmpty())
+                .filter(healer -> healer.part(router.address()) != Part.OUT && !ports.beats(healer, router, counted))
+                .map(_ -> new Verdict(Fitness.OUTDONE, "a heal has cut it off from the overlay networks", true));
     }
 
     private boolean awaitsReplacement(Router router, @Nullable Timed<String> owner) {

@@ -48,8 +48,7 @@ public final class RejoinGossip implements Rule {
 
     @Override
     public Plan decide(World world) {
-        return healer(world)
-                .filter(healer -> lacksPeer(healer.nodeAddress(), world))
+        return unreachedHealer(world)
                 .map(_ -> DaemonRestart.plan(world, Reason.OVERLAY_SPLIT))
                 .orElseGet(Plan::allWell);
     }
@@ -75,6 +74,11 @@ public final class RejoinGossip implements Rule {
     @Override
     public Optional<Question<Optional<Plan>>> consent(Plan.Act wish, World world) {
         return healer(world).map(healer -> new Question.Drained(healer.agent()));
+    }
+
+    /** {@return the agent of the manager that has just forced, if this node does not gossip with it} */
+    public static Optional<AgentReport> unreachedHealer(World world) {
+        return healer(world).filter(healer -> lacksPeer(healer.nodeAddress(), world));
     }
 
     /** {@return the agent of the manager that has just forced, unless this host has restarted Docker since} */

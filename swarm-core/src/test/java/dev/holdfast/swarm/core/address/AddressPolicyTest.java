@@ -23,6 +23,10 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.Serving.Kind;
 import dev.holdfast.swarm.core.peer.Serving.Part;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
@@ -33,6 +37,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -218,6 +223,35 @@ class AddressPolicyTest {
         service(replicas, ingress, Map.of("holdfast.essential", essential));
         a.open = "";
         assertThat(pass(15)).startsWith(expected);
+    }
+
+    @Test
+    void aWorkerThatAHealHasCutOffGivesWayOnceTheHealerAnswers() {
+        movesTo(b);
+        a.open = "";
+        a.scene.did(
+                new Plan.Act(new Call.Force(null, "m1", 1, "", Set.of(), Set.of(), List.of()), Reason.QUORUM_LOST, ""),
+                Result.SUCCESS);
+        b.scene.engine(new SwarmSnapshot(
+                SwarmState.WORKER,
+                "",
+                null,
+                "m2",
+                "10.0.0.2",
+                a.scene.world().managers(),
+                List.of(),
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER));
+        b.scene.fact(new Question.GossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.2")));
+        assertThat(pass(10)).isEqualTo("OUTDONE FIT FIT");
+
+        a.open = "80 443";
+        assertThat(pass(3)).endsWith(" OUTDONE FIT");
+
+        b.scene.fact(new Question.GossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.1", "10.0.0.2")));
+        assertThat(pass(2)).endsWith(" FIT FIT");
     }
 
     @Test
