@@ -47,6 +47,7 @@ nav:
       - Look after it:
           - how-to/alerts.md
           - how-to/upgrade.md
+          - how-to/settings.md
           - how-to/hosts.md
           - how-to/change-address.md
           - how-to/secret.md

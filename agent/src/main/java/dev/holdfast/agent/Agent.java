@@ -6,7 +6,10 @@ import dev.holdfast.agent.address.ServiceRouters;
 import dev.holdfast.agent.alerts.Alerts;
 import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cluster.AddressFollower;
+import dev.holdfast.agent.cluster.ChangeNotices;
 import dev.holdfast.agent.cluster.ClusterHost;
+import dev.holdfast.agent.cluster.ClusterSettings;
+import dev.holdfast.agent.cluster.Maintenance;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.commands.ControlCommands;
 import dev.holdfast.agent.config.AlertsConfig;
@@ -36,6 +39,7 @@ import dev.holdfast.agent.notify.NotifyHooks;
 import dev.holdfast.agent.schedule.Scheduler;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.HoldfastVersion;
+import dev.holdfast.agent.status.MaintenanceStatus;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.track.Trackers;
@@ -51,9 +55,9 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.force.Healers;
 import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -128,6 +132,8 @@ public final class Agent {
     private final SwarmSupervisor swarm;
     private final ClusterHost cluster;
     private final PeerChannelWiring peers;
+    private final ClusterSettings settings;
+    private final Maintenance maintenance;
     private final LatestSwarmSnapshot swarmPolls =
             new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::isInDoubt);
     private final StatusViews views;
@@ -178,6 +184,16 @@ public final class Agent {
         this.cluster = new ClusterHost(
                 engine, config, () -> Path.of(configuration.file()), swarm::healer, addresses, stateDir);
         this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::answer, cluster);
+        this.maintenance = new Maintenance(stateDir, cluster, engine, peers);
+        this.settings = new ClusterSettings(config, cluster.membership(), peers, effective -> {
+            alerts.apply(effective.alerts());
+            swarm.apply(effective.swarm());
+        });
+        Scheduler.Job refresh = scheduler.every("cluster-settings", () -> Scheduler.UNTIL_WOKEN, settings::refresh);
+        cluster.membership().onChange(change -> {
+            refresh.wake();
+            ChangeNotices.announce(change, this.config, history, alerts);
+        });
     }
 
     /**
@@ -229,7 +245,6 @@ public final class Agent {
                 config.vrrp().instances().size());
         notifier.replaceHooks(NotifyHooks.bySubject(config));
         events.writeTo(config.vrrp().fifo());
-        alerts.apply(config.alerts());
         stateFile = new StateFile(
                 runDir.path(),
                 () -> StateFile.lines(
@@ -252,7 +267,17 @@ public final class Agent {
         // The servers load many classes, and the first advert need not wait for that.
         control = ControlServer.open(
                 runDir,
-                ControlCommands.handlers(views, () -> config, engine, swarm, peers, probes, alerts, this::reload));
+                ControlCommands.handlers(
+                        views,
+                        () -> config,
+                        engine,
+                        swarm,
+                        peers,
+                        probes,
+                        alerts,
+                        settings,
+                        maintenance,
+                        this::reload));
         http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages, streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);
@@ -268,7 +293,7 @@ public final class Agent {
 
     private void applySwarmAndPeers(HoldfastConfig wanted) {
 
-        swarm.apply(wanted.swarm());
+        settings.apply(wanted);
         peers.apply(wanted);
         if (!wanted.peers().isOn()) {
             LOG.info("{}. To change that: {}", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN.replace("\n", "; "));
@@ -372,7 +397,6 @@ public final class Agent {
         trackers.apply(next.vrrp());
         notifier.replaceHooks(NotifyHooks.bySubject(next));
         events.writeTo(next.vrrp().fifo());
-        alerts.apply(next.alerts());
         applySwarmAndPeers(next);
         if (http != null && !before.http().equals(next.http())) {
             http.close();
@@ -407,6 +431,7 @@ public final class Agent {
      */
     public synchronized void stop() {
         LOG.info("Leaving");
+        settings.stop();
         // A host that is leaving no longer speaks for the cluster.
         alerts.apply(AlertsConfig.OFF);
         trackers.close();
@@ -460,13 +485,7 @@ public final class Agent {
     }
 
     private boolean scriptsMayForce() {
-        HoldfastConfig now = config;
-        HealMode configured = now.swarm().heal().mode();
-        // Ask the healer only where its answer matters: that waits while it starts.
-        return now.scriptsMayForce(configured)
-                && now.scriptsMayForce(swarm.healer()
-                        .map(loop -> loop.world().settings().heal().mode())
-                        .orElse(configured));
+        return config.scriptsMayForce();
     }
 
     private boolean isInDoubt() {
@@ -533,6 +552,12 @@ public final class Agent {
                     swarm.status().filter(_ -> !swarm.isWithoutDocker()),
                     peers.peersStatus(),
                     alerts.status(),
+                    settings.status(),
+                    new MaintenanceStatus(
+                            maintenance.isOn(),
+                            members().members().stream()
+                                    .filter(Member::maintenance)
+                                    .toList()),
                     new AgentStatus.ProcessCounters(
                             reloads.get(),
                             reloadsRefused.get(),

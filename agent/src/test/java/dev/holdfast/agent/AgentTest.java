@@ -9,14 +9,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cli.ExitCode;
-import dev.holdfast.agent.commands.HealCommandHandler;
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.HostStatusText;
 import dev.holdfast.agent.status.Reports;
-import dev.holdfast.agent.status.SwarmReport;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
@@ -373,8 +371,8 @@ class AgentTest {
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
         await().until(() -> read(ran).equals("\n"));
 
-        new ControlClient(folder.resolve("run"), Duration.ofSeconds(30))
-                .ask("heal-policy", new HealCommandHandler.Policy("guarded"), SwarmReport.class);
+        Files.writeString(file, read(file).replace("policy = observe", "policy = guarded"));
+        agent.reload();
         engine.get().enter("VI_1", VrrpState.BACKUP, TransitionReason.MASTER_DOWN);
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
 

@@ -72,7 +72,7 @@ class ArchitectureTest {
                         .because("data has types"),
                 noClasses()
                         .that()
-                        .haveNameNotMatching(".*\\.(Gate|HealMode|HealText|HealCommandHandler)")
+                        .haveNameNotMatching(".*\\.(Gate|HealMode|HealText)")
                         .should()
                         .accessField(HealMode.class, "OBSERVE")
                         .because("the gate decides; the others only show or set the policy"),

@@ -106,11 +106,12 @@ class DocumentationTest {
     @MethodSource("commandLines")
     void everyCommandLineInTheDocumentsIsUnderstood(String line, @TempDir Path folder) {
         List<String> words = new ArrayList<>(List.of(line.split("\\s+", -1)));
-        if (Stream.of("status", "heal", "handover", "dropped", "reload", "history", "alerts")
+        if (Stream.of("status", "heal", "handover", "dropped", "reload", "history", "alerts", "get")
                 .anyMatch(line::startsWith)) {
             words.addAll(List.of("--run-dir", folder.toString()));
         }
-        if (Stream.of("init", "join", "token", "sign", "forget", "address").anyMatch(line::startsWith)) {
+        if (Stream.of("init", "join", "token", "sign", "forget", "address", "set", "maintenance")
+                .anyMatch(line::startsWith)) {
             // It would look at this machine's network, and write.
             words.add("--help");
         }

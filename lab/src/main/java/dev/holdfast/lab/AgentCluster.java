@@ -36,6 +36,7 @@ public final class AgentCluster {
                     host,
                     "join",
                     first.address(),
+                    "--accept-commands",
                     "--token-file",
                     host.writeSecret("token", token).toString());
         }
@@ -56,7 +57,7 @@ public final class AgentCluster {
                         + "\n" + keys);
     }
 
-    /** The faster way of automation: lines for a configuration that give each host the same secret. */
+    /** The faster way of automation: lines for a configuration that give each host the same token. */
     public static String sameSecret(Host host) {
         return "\nholdfast.peers { secret.file = \"%s\", sign-adverts = always }\n"
                 .formatted(host.writeSecret("peers", "a secret of more than thirty-two bytes\n"));

@@ -2,7 +2,9 @@ package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.Router.Mode;
+import dev.holdfast.peer.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,9 +45,14 @@ class AttackTest {
 
     private static final Duration GAP_BESIDE_OTHERS = Duration.ofMillis(Mode.V3_FAST.masterDownMillis(100));
 
-    /** The attacker is a host that the agents know the address of, a user of the other agent's host, and one of the agent's own. */
+    /** The attacker is another host, a user of the other agent's host, and one of the agent's own. */
     private record Scene(
-            AgentProcess agent, AgentProcess other, Attacker stranger, Attacker neighbour, Attacker local) {
+            AgentProcess agent,
+            AgentProcess other,
+            Attacker stranger,
+            Attacker neighbour,
+            Attacker local,
+            JsonNode instance) {
         String address() {
             return agent.host().address();
         }
@@ -63,14 +70,14 @@ class AttackTest {
         HTTP_CLIENTS("HTTP: requests without end, answers that nobody reads"),
         STATUS_SOCKET("status.sock: requests without end, each with a new field name"),
         ARP("ARP: a flood of claims to the address"),
-        ADVERTS("VRRP: a flood of adverts for our virtual router with a wrong checksum"),
+        ADVERTS("VRRP: a flood of adverts for our virtual router with a forged signature"),
         SILENT("channel: connections that say nothing"),
         HALF("channel: half handshakes"),
         RECORDS("channel: records without end"),
         SLOW("channel: a byte now and then"),
-        WRONG_SECRET("channel: handshakes with another secret"),
-        INSIDER_HANDSHAKES("channel: handshakes with the secret, again and again"),
-        INSIDER_MESSAGES("channel: with the secret, messages without end, answers that nobody reads"),
+        WRONG_TOKEN("channel: handshakes with another secret"),
+        INSIDER_HANDSHAKES("channel: handshakes with the token, again and again"),
+        INSIDER_MESSAGES("channel: with the token, messages without end, answers that nobody reads"),
         FILES("files: a FIFO, zeros, a directory or garbage as configuration, garbage as state");
 
         private final String what;
@@ -88,12 +95,15 @@ class AttackTest {
             case STATUS_SOCKET ->
                 scene.local().newFieldNames(scene.agent().host().folder().resolve("run/status.sock"));
             case ARP -> stranger.arpFlood(Router.VIP);
-            case ADVERTS -> stranger.advertFlood(Router.ID);
+            case ADVERTS ->
+                stranger.advertFlood(
+                        StrangerTest.advert(stranger.host(), scene.instance(), 254),
+                        ClusterSecret.parse(SECRET).advertKeyId());
             case SILENT -> scene.connections(new byte[0]);
             case HALF -> scene.connections(Attacker.hello());
             case RECORDS -> scene.connections(Attacker.endlessRecord());
             case SLOW -> times(50, () -> stranger.slowHandshakes(address));
-            case WRONG_SECRET ->
+            case WRONG_TOKEN ->
                 times(4, () -> {
                     stranger.handshakes(address, "no secret of theirs, and long enough", "");
                     scene.neighbour().handshakes(address, "no secret of theirs, and long enough", "");
@@ -153,7 +163,8 @@ class AttackTest {
         try (Attacker first = new Attacker(stranger, alone);
                 Attacker second = new Attacker(b, alone);
                 Attacker third = new Attacker(a, alone)) {
-            Scene scene = new Scene(agent, other, first, second, third);
+            Scene scene =
+                    new Scene(agent, other, first, second, third, agent.status().at("/instances/0"));
             attacks.forEach(attack -> begin(attack, scene));
             toll = Toll.of(lab, agent, LENGTH);
             assertThat(other.process().linesFrom(lines))
@@ -165,6 +176,12 @@ class AttackTest {
             awaitConnected(agent, other);
             toll = toll.withReturn(Duration.ofNanos(System.nanoTime() - up));
             System.out.println(attacks + ": " + toll);
+        }
+        if (attacks.contains(Attack.ADVERTS)) {
+            Await.until(
+                    "forged signatures to be counted",
+                    SOON,
+                    () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_bad") > 0);
         }
         // Nothing has stopped listening.
         Command.run("rm", "-rf", a.folder().resolve("holdfast.conf").toString()).orThrow();
@@ -187,7 +204,7 @@ class AttackTest {
                 holdfast {
                   node = %s
                   %s
-                  peers { seeds = [%s], secret { file = "%s" } }
+                  peers { seeds = [%s], secret { file = "%s" }, sign-adverts = always }
                   swarm.enabled = false
                 }
                 """.formatted(

@@ -116,14 +116,18 @@ final class Attacker implements AutoCloseable {
         start(flood);
     }
 
-    /** Adverts of the highest priority, each refused. */
-    void advertFlood(int virtualRouterId) {
+    /** Sends an advert again and again, with a signature of which only the HMAC is wrong. That costs its receiver most. */
+    void advertFlood(byte[] unsigned, int keyId) {
         start(new Thread(() -> host.call(() -> {
             int ifindex = NetworkInterface.getByName(host.interfaceName()).getIndex();
             try (Arena arena = Arena.ofConfined();
                     RawSocket socket = RawSocket.open(new Libc(arena), IpFamily.IPV4, ifindex)) {
                 long group = Advertisement.GROUP_IPV4.low();
-                byte[] advert = {0x31, (byte) virtualRouterId, (byte) 254, 1, 0, 10, 1, 1, 10, 77, 0, 100};
+                byte[] advert = ByteBuffer.allocate(unsigned.length + 28)
+                        .put(unsigned)
+                        .put((byte) 1)
+                        .put((byte) keyId)
+                        .array();
                 MemorySegment datagram = arena.allocate(Ipv4Header.MIN_LENGTH + advert.length);
                 Ipv4Header.write(
                         datagram.asByteBuffer(),
@@ -135,6 +139,8 @@ final class Attacker implements AutoCloseable {
                 MemorySegment message = Layouts.message(arena, datagram, Layouts.sockaddrIn(arena, group));
                 Libc libc = new Libc(arena);
                 while (!closed) {
+                    datagram.asByteBuffer().putInt(Ipv4Header.MIN_LENGTH + unsigned.length + 4, (int)
+                            (System.currentTimeMillis() / 1000));
                     libc.sendmsg(socket.fd(), message, 0);
                     breathe(BETWEEN_PACKETS);
                 }
@@ -278,5 +284,9 @@ final class Attacker implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    Host host() {
+        return host;
     }
 }

@@ -60,6 +60,26 @@ class IncidentsTest {
     }
 
     @Test
+    void aManagerInMaintenanceGivesNoMessage(Lab lab) {
+        Dockerd engine = startSwarm(lab).managers().getFirst();
+        AgentProcess agent = agents.getFirst();
+
+        agent.command("maintenance", "on");
+        agent.terminate();
+        engine.kill();
+        assertQuiet(OUTAGE);
+        assertThat(agents.getLast().cluster().path("problems")).isEmpty();
+
+        engine.relaunch(lab);
+        engine.awaitReady();
+        agent.restart();
+        agent.awaitSwarmState("HAS_LEADER", LIMIT);
+        agent.command("maintenance", "off");
+        assertQuiet(QUIET);
+        assertThat(messages).isEmpty();
+    }
+
+    @Test
     void aHealIsToldInOrder(Lab lab) {
         SwarmCluster cluster = startSwarm(lab);
         List<Dockerd> lost = cluster.managers().subList(0, 2);
@@ -205,7 +225,14 @@ class IncidentsTest {
         agents.getFirst().command("reload");
         agents.forEach(agent -> Await.untilEqual(
                 "the problems", OUTAGE, () -> agent.cluster().path("problems").toString(), "[]"));
-        assertThat(messages).isEmpty();
+        agents.stream()
+                .skip(1)
+                .forEach(agent -> Await.until(
+                        "the notice of a join",
+                        LIMIT,
+                        () -> messages.toString().contains(agent.host().name() + " has joined")));
+        assertThat(messages).allMatch(message -> message.title().endsWith("has joined the cluster"));
+        messages.clear();
     }
 
     private void awaitMessages(int count) {

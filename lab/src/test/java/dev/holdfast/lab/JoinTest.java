@@ -3,10 +3,15 @@ package dev.holdfast.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.lab.Router.Mode;
+import dev.holdfast.peer.ClusterSecret;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Order(3)
 class JoinTest {
     private static final Duration SOON = Duration.ofSeconds(60);
+    private static final String RECEIVER = "http://" + Lab.GATEWAY + ":8000";
     private static final String FILE = "holdfast.conf";
     private static final String SECRET = "holdfast.secret";
 
@@ -113,7 +119,7 @@ class JoinTest {
         assertThat(join(second, Router.VIP, token).orThrow().out())
                 .startsWith("Joined as")
                 .contains("-2, with the priority 90");
-        assertThat(second.exec("stat", "-c", "%a", SECRET, FILE)).isEqualTo("600\n644\n");
+        assertThat(second.exec("stat", "-c", "%a", SECRET, FILE)).isEqualTo("600\n600\n");
         AgentProcess b = start(second);
         awaitCluster(a, b);
         assertStrangerLoses(a, Mode.V2_MULTICAST, lab);
@@ -121,6 +127,153 @@ class JoinTest {
         assertThat(a.log() + b.log() + a.status() + second.read(FILE)).doesNotContain(token.strip());
         a.terminate();
         lab.awaitSoleHolder(second, Router.VIP, SOON);
+    }
+
+    @Test
+    @Tag("soak")
+    void hooksAreCopiedOnlyOnceTheyAreAccepted(Lab lab) {
+        AgentProcess a = init(lab.host("a"), "--node a", lab);
+        a.reload(a.host().read(FILE) + "holdfast.vrrp.instances.VI_1.notify.master = [/bin/true]\n");
+        String token = a.command("token");
+        Host b = lab.host("b");
+
+        assertThat(join(b, Router.VIP, token).orThrow().err()).contains("/bin/true", "left out");
+        assertThat(b.read(FILE)).doesNotContain("/bin/true");
+
+        String atTerminal = AgentProcess.executable() + " join " + Router.VIP + " --force --output " + FILE;
+        assertThat(b.exec(
+                        SOON,
+                        "sh",
+                        "-c",
+                        "script -qec '" + atTerminal + "' /dev/null <" + b.writeSecret("answers", token + "yes\n")))
+                .containsSubsequence("/bin/true", "Copy them?", "Joined");
+        assertThat(b.read(FILE)).contains("/bin/true");
+    }
+
+    @Test
+    @Tag("soak")
+    void aSettingReachesAllHostsAndIsTold(Lab lab) {
+        List<String> messages = receiveMessages(lab);
+        AgentProcess a = init(lab.host("a"), "--node a --alerts " + RECEIVER + "/hush-old", lab);
+        String token = a.command("token");
+        AgentProcess b = joined(lab.host("b"), Router.VIP, token);
+        AgentProcess c = joined(lab.host("c"), Router.VIP, token);
+        awaitCluster(a, b, c);
+        awaitMessage(messages, "/hush-old", "c has joined");
+
+        c.command("maintenance", "on");
+        c.terminate();
+        assertThat(b.command("set", "alerts", RECEIVER + "/hush-new")).contains("c does not answer");
+        b.command("set", "policy", "observe");
+        assertThat(b.tryCommand("set", "witnesses", Router.VIP).err()).contains("invalid-value");
+        awaitMessage(messages, "/hush-old", "alert URL has changed");
+        awaitMessage(messages, "/hush-new", "policy is now observe");
+
+        c.restart();
+        Await.untilEqual("the policy on c", SOON, () -> c.command("get", "policy"), "observe\n");
+        assertThat(c.command("get", "alerts")).contains("/hush-new");
+        c.command("alerts", "test");
+        awaitMessage(messages, "/hush-new", "Messages from c");
+        assertThat(messages)
+                .filteredOn(text -> text.contains("no longer come here"))
+                .hasSize(1);
+        assertThat(messages.toString())
+                .containsOnlyOnce("b has joined the cluster.")
+                .doesNotContain("a has joined");
+
+        b.reload(b.host().read(FILE) + "holdfast.swarm.heal.policy = guarded\n");
+        assertThat(b.command("get")).containsPattern("policy +guarded +this host's file");
+        assertThat(a.command("status")).contains("guarded on b; observe on a and c");
+        assertThat(a.tryCommand("doctor").out()).contains("guarded on b; observe on a and c");
+        assertThat(a.log() + b.log() + a.cluster() + a.command("get")).doesNotContain("hush");
+    }
+
+    @Test
+    @Tag("soak")
+    void maintenanceSurvivesAReloadAndARestart(Lab lab) {
+        AgentProcess a = init(lab.host("a"), "--node a", lab);
+        assertThat(a.tryCommand("maintenance", "on").err()).contains("nobody-takes-over");
+        AgentProcess b = joined(lab.host("b"), Router.VIP, a.command("token"));
+        awaitCluster(a, b);
+
+        a.command("maintenance", "on");
+        lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
+        a.command("reload");
+        assertThat(a.vrrpState(Router.INSTANCE)).isEqualTo("FAULT");
+        assertThat(b.command("status")).contains("in maintenance").doesNotContain("warning", "error");
+        a.terminate();
+        assertThat(b.command("status", "--check"))
+                .contains("in maintenance, not responding")
+                .doesNotContain("warning");
+
+        a.restart();
+        a.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
+        a.command("maintenance", "off");
+        b.command("maintenance", "on");
+        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+    }
+
+    @Test
+    @Tag("soak")
+    void aNewTokenEndsPlantedMembersAndMovesNoAddress(Lab lab) {
+        Host first = lab.host("a");
+        AgentProcess a = init(first, "--node a --peers " + first.address(), lab);
+        String old = a.command("token");
+        AgentProcess b = joined(lab.host("b"), first.address(), old);
+        AgentProcess intruder = joined(lab.host("x"), first.address(), old);
+        awaitCluster(a, b, intruder);
+        a.command("set", "policy", "observe");
+        intruder.terminate();
+
+        for (String round : List.of(
+                "other-secrets = [{ file = %2$s }]",
+                "secret.file = %2$s, other-secrets = [{ file = %1$s }]", "other-secrets = []")) {
+            for (AgentProcess agent : List.of(a, b)) {
+                Host host = agent.host();
+                agent.reload(host.read(FILE) + "holdfast.peers { "
+                        + round.formatted(
+                                host.writeSecret("old", old), host.writeSecret("new", tokenWithAnotherKeyId(old)))
+                        + " }\n");
+            }
+        }
+
+        awaitCluster(a, b);
+        assertAlwaysBackup(b);
+        assertThat(b.command("get", "policy")).isEqualTo("observe\n");
+        b.command("set", "policy", "guarded");
+        Await.untilEqual("the policy on a", SOON, () -> a.command("get", "policy"), "guarded\n");
+    }
+
+    private static String tokenWithAnotherKeyId(String old) {
+        int taken = ClusterSecret.parse(old.strip()).advertKeyId();
+        return Stream.of("1", "2", "3")
+                .map(digit -> digit.repeat(64))
+                .filter(token -> ClusterSecret.parse(token).advertKeyId() != taken)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Returns the path and body of each message that arrives. */
+    private static List<String> receiveMessages(Lab lab) {
+        List<String> messages = new CopyOnWriteArrayList<>();
+        HttpServer server = lab.gateway()
+                .call(() -> HttpServer.create(new InetSocketAddress(8000), 0, "/", exchange -> {
+                    try (exchange) {
+                        messages.add(exchange.getRequestURI()
+                                + new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+                        exchange.sendResponseHeaders(200, -1);
+                    }
+                }));
+        server.start();
+        lab.closeWithLab(() -> server.stop(0));
+        return messages;
+    }
+
+    private static void awaitMessage(List<String> messages, String path, String text) {
+        Await.until(
+                text + " at " + path,
+                SOON,
+                () -> messages.stream().anyMatch(each -> each.startsWith(path) && each.contains(text)));
     }
 
     @Test
@@ -246,7 +399,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void aHostThatLostItsStateSignsAgainAndSaysWhatToDo(Lab lab) {
+    void aHostThatLostItsStateSignsAgainAndFindsItsCluster(Lab lab) {
         Host first = lab.host("a");
         Host second = lab.host("b");
         AgentProcess a = AgentProcess.start(first, imported(first, 150));
@@ -263,8 +416,6 @@ class JoinTest {
         a.restart();
 
         lab.awaitSoleHolder(first, Router.VIP, SOON);
-        Await.until("the advice", SOON, () -> a.tryCommand("status").out().contains("sudo holdfast join ANOTHER_HOST"));
-        join(first, second.address(), token).orThrow();
         awaitCluster(a, b);
     }
 

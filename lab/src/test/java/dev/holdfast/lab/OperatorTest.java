@@ -51,7 +51,7 @@ class OperatorTest {
                     .containsPattern("(?m)^a .* MASTER of VI_1$")
                     .containsPattern("(?m)^b .* BACKUP of VI_1$");
         }
-        assertThat(agentB.command("heal", "observe")).contains("observe (set by an operator", "configured: guarded");
+        agentB.command("set", "policy", "observe");
         Command.Output needless = agentB.tryCommand("heal", "now", "--yes");
         assertThat(needless.ok()).isFalse();
         assertThat(needless.out()).contains("has-leader");
@@ -124,7 +124,7 @@ class OperatorTest {
         List<Dockerd> engines = twoManagers(lab, a, b);
         List<AgentProcess> agents = List.of(agent(engines.getFirst(), 200, ""), agent(engines.getLast(), 100, ""));
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", SOON));
-        agents.getLast().command("heal", "observe");
+        agents.getLast().command("set", "policy", "observe");
 
         a.link().cut();
         agents.getLast().awaitSwarmState("NO_LEADER", RAFT);

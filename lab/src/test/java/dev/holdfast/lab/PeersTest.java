@@ -76,12 +76,12 @@ class PeersTest {
         Await.until(
                 "c to be refused",
                 SOON,
-                () -> agentA.metric("holdfast_peers_refused_total", "reason", "wrong-secret") > 0);
+                () -> agentA.metric("holdfast_peers_refused_total", "reason", "wrong-token") > 0);
         assertThat(agentC.metric("holdfast_peers_connected")).isZero();
         Await.until(
                 "c to say why",
                 SOON,
-                () -> agentC.command("status", "localhost").contains("wrong-secret"));
+                () -> agentC.command("status", "localhost").contains("wrong-token"));
 
         // An agent that is cut off is no longer heard, and heard again by itself.
         b.link().cut();
@@ -123,9 +123,9 @@ class PeersTest {
             awaitConnected(agentB, 1);
             awaitConnected(agentA, 1);
         }
-        assertThat(agentA.metric("holdfast_peers_refused_total", "reason", "wrong-secret"))
+        assertThat(agentA.metric("holdfast_peers_refused_total", "reason", "wrong-token"))
                 .isZero();
-        assertThat(agentB.metric("holdfast_peers_refused_total", "reason", "wrong-secret"))
+        assertThat(agentB.metric("holdfast_peers_refused_total", "reason", "wrong-token"))
                 .isZero();
     }
 }

@@ -71,7 +71,7 @@ class StrangerTest {
         AgentProcess agent =
                 AgentProcess.start(survivor.host(), SwarmStatesTest.config(survivor.host(), 100, survivor.url(), ""));
         agent.awaitSwarmState("HAS_LEADER", SwarmTrial.SOON);
-        assertThat(agent.command("status")).contains("[no-secret]", "last living manager", "holdfast join");
+        assertThat(agent.command("status")).contains("[no-token]", "last living manager", "holdfast join");
 
         swarm.managers().getFirst().host().link().cut();
 
@@ -114,7 +114,7 @@ class StrangerTest {
                     "its adverts and its certificate to be refused",
                     SwarmTrial.RAFT,
                     () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") > 0
-                            && agent.status().at("/peers/refused/wrong-secret").asInt() > 0);
+                            && agent.status().at("/peers/refused/wrong-token").asInt() > 0);
         }
         return asked;
     }

@@ -26,7 +26,7 @@ class SwarmStatesTest {
                   swarm {
                     enabled = true
                     docker-host = "%s"
-                    heal { policy = guarded, hold = 5s, patience = 0s, backoff.max = 5s }
+                    heal { hold = 5s, patience = 0s, backoff.max = 5s }
                     %s
                   }
                 }

@@ -106,13 +106,13 @@ class TutorialTest {
                 .replace(
                         "SWMTKN-...",
                         output("sudo docker swarm join-token manager").replaceFirst("(?s).*(SWMTKN\\S+).*", "$1"));
-        // join asks for the token at a terminal.
+        // join asks at a terminal for the token, and whether to start.
         Command.Output result = command.contains("holdfast join")
                 ? host(name)
                         .run(
                                 "sh",
                                 "-c",
-                                "printf %s \"$1\" | script -qec \"$2\" /dev/null",
+                                "printf '%s\\nyes\\n' $1 | script -qec \"$2\" /dev/null",
                                 "sh",
                                 output("sudo holdfast token"),
                                 line)

@@ -50,7 +50,7 @@ final class CertificateAuthority {
     }
 
     /**
-     * {@return the knock: a TLS server name (SNI) derived from the secret} It is sent in clear text, so it proves
+     * {@return the knock: a TLS server name (SNI) derived from the token} It is sent in clear text, so it proves
      * nothing. It only tells a peer from other users of the same host.
      *
      * @param at the target address, so that a name captured at another address is useless here

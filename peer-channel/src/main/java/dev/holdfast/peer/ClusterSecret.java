@@ -27,7 +27,7 @@ public final class ClusterSecret {
 
     private ClusterSecret(byte[] bytes, String token) {
         if (bytes.length < MIN_LENGTH || bytes.length > MAX_LENGTH) {
-            throw new IllegalArgumentException("a secret must have 32..1024 bytes, not " + bytes.length);
+            throw new IllegalArgumentException("a token must have 32..1024 bytes, not " + bytes.length);
         }
         this.bytes = bytes;
         this.token = token;
@@ -54,7 +54,7 @@ public final class ClusterSecret {
             bytes = HexFormat.of().parseHex(text.substring(HEX.length()));
         } catch (IllegalArgumentException e) {
             // Omit the cause: it quotes part of the secret.
-            throw new IllegalArgumentException("the secret must be pairs of hexadecimal digits");
+            throw new IllegalArgumentException("the token must be pairs of hexadecimal digits");
         }
         return new ClusterSecret(bytes, text);
     }
@@ -69,7 +69,7 @@ public final class ClusterSecret {
         return derive("advert key, 1", MIN_LENGTH);
     }
 
-    /** {@return that key's id, 1..255} It comes from the secret, because hosts may list their secrets in any order. */
+    /** {@return that key's id, 1..255} It comes from the token, because hosts may list their secrets in any order. */
     public int advertKeyId() {
         return 1 + Byte.toUnsignedInt(derive("advert key id, 1", 1)[0]) % 255;
     }

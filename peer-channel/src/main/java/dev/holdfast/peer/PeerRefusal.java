@@ -9,7 +9,7 @@ public enum PeerRefusal {
     /** Another TLS version, or replayed or modified bytes. */
     HANDSHAKE_FAILED("the TLS handshake failed"),
     /** A certificate that none of our secrets signed, or ours was not accepted there. */
-    WRONG_SECRET("it does not have the same secret"),
+    WRONG_TOKEN("it does not have the same token"),
     /** The right secret, but a name that no agent may have. */
     BAD_NAME("its certificate does not name an agent"),
     /** We have reached ourselves. */
@@ -37,7 +37,7 @@ public enum PeerRefusal {
         this.text = text;
     }
 
-    /** {@return the name as status, log and metrics print it, e.g. {@code wrong-secret}} */
+    /** {@return the name as status, log and metrics print it, e.g. {@code wrong-token}} */
     public String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -51,10 +51,10 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
 
     private void authenticate(Certificate @Nullable [] chain) throws DistrustException {
         if (chain == null || chain.length != 1 || !(chain[0] instanceof X509Certificate certificate)) {
-            throw new DistrustException(PeerRefusal.WRONG_SECRET);
+            throw new DistrustException(PeerRefusal.WRONG_TOKEN);
         }
         if (authorities.stream().noneMatch(authority -> isSignedBy(certificate, authority))) {
-            throw new DistrustException(PeerRefusal.WRONG_SECRET);
+            throw new DistrustException(PeerRefusal.WRONG_TOKEN);
         }
         var _ = identify(certificate);
     }

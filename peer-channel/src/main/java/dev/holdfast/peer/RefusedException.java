@@ -34,7 +34,7 @@ final class RefusedException extends Exception {
             case TooLongFrameException _ -> PeerRefusal.TOO_LARGE;
             // Alerts such as bad_certificate or certificate_unknown: ours was rejected, or none was sent.
             case SSLException e
-            when e.getCause() == null && NetworkLoop.reason(e).contains("ertificate") -> PeerRefusal.WRONG_SECRET;
+            when e.getCause() == null && NetworkLoop.reason(e).contains("ertificate") -> PeerRefusal.WRONG_TOKEN;
             default -> classify(failure.getCause());
         };
     }

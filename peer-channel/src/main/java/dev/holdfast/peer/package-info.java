@@ -1,5 +1,5 @@
 /**
- * A small authenticated channel between programs that share a secret: mutual TLS 1.3, one persistent connection to each
+ * A small authenticated channel between programs that share a token: mutual TLS 1.3, one persistent connection to each
  * peer, requests and answers as UTF-8 text. It does not interpret them.
  */
 @NullMarked

@@ -141,7 +141,7 @@ class HostilePeersTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"TLSv1.3, WRONG_SECRET", "TLSv1.2, HANDSHAKE_FAILED"})
+    @CsvSource({"TLSv1.3, WRONG_TOKEN", "TLSv1.2, HANDSHAKE_FAILED"})
     void whoeverHasNoCertificateOrAnOldTlsIsRefused(String protocol, PeerRefusal refusal) throws Exception {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, new TrustManager[] {new TrustsAnybody()}, null);

@@ -50,12 +50,12 @@ class PeerChannelTest {
         Rig.Agent b = rig.agent("b", Rig.NEW);
         a.connect(b);
 
-        Rig.awaitRefusal(a, PeerRefusal.WRONG_SECRET);
-        Rig.awaitRefusal(b, PeerRefusal.WRONG_SECRET);
+        Rig.awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
+        Rig.awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
         assertThat(a.channel().peers()).singleElement().satisfies(peer -> {
             assertThat(peer.connected()).isFalse();
             assertThat(peer.name()).isNull();
-            assertThat(peer.refusal()).isEqualTo(PeerRefusal.WRONG_SECRET);
+            assertThat(peer.refusal()).isEqualTo(PeerRefusal.WRONG_TOKEN);
         });
         assertThat(a.ask("b", "state?"))
                 .isInstanceOfSatisfying(
@@ -69,8 +69,8 @@ class PeerChannelTest {
         Rig.Agent a = rig.agent("a", Rig.NEW, Rig.OLD);
         Rig.Agent b = rig.agent("b", Rig.OLD);
         a.connect(b);
-        Rig.awaitRefusal(b, PeerRefusal.WRONG_SECRET);
-        Rig.awaitRefusal(a, PeerRefusal.WRONG_SECRET);
+        Rig.awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
+        Rig.awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
     }
 
     /** In each of the three rounds, half way through it: hosts of this round and of the one before hear each other. */
@@ -83,8 +83,8 @@ class PeerChannelTest {
         b.connect(a);
         Rig.awaitConnected(a, "b");
         Rig.awaitConnected(b, "a");
-        assertThat(a.refused(PeerRefusal.WRONG_SECRET)).isZero();
-        assertThat(b.refused(PeerRefusal.WRONG_SECRET)).isZero();
+        assertThat(a.refused(PeerRefusal.WRONG_TOKEN)).isZero();
+        assertThat(b.refused(PeerRefusal.WRONG_TOKEN)).isZero();
     }
 
     private static ClusterSecret[] secrets(String names) {

@@ -7,7 +7,7 @@ import java.security.GeneralSecurityException;
 import java.util.List;
 import javax.net.ssl.SSLSocket;
 
-/** A client with the secret that does as a test likes. */
+/** A client with the token that does as a test likes. */
 final class Raw {
     private final TlsIdentity identity;
 

@@ -26,8 +26,8 @@ record AlertsTestCommand(Output output) implements Subcommand {
                 agent.ask("alerts-test", Alerts.Trials.class).trials();
         ClusterReport cluster = agent.ask("status-all", ClusterReport.class);
         if (trials.isEmpty()) {
-            return output.failed("the running agent has no receiver. Add holdfast.alerts.url = \"https://...\" to "
-                    + cluster.file() + ", then: sudo holdfast reload");
+            return output.failed(
+                    "the running agent has no receiver. To give all hosts one: sudo holdfast set alerts URL");
         }
         ExitCode exit = ExitCode.DONE;
         for (Alerts.Trial trial : trials) {

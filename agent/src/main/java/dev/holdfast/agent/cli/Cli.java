@@ -62,8 +62,16 @@ public final class Cli {
             "log", "sudo journalctl -u holdfast",
             "logs", "sudo journalctl -u holdfast");
 
+    /** The headings of the help, each with its commands. */
+    private static final List<Map.Entry<String, List<String>>> HELP_GROUPS = List.of(
+            Map.entry("Every day", List.of("status", "history", "doctor", "maintenance", "set", "get")),
+            Map.entry("Set-up", List.of("init", "token", "join", "forget", "address", "alerts", "check", "reload")),
+            Map.entry("Failures", List.of("whatif", "handover", "heal", "dropped")),
+            Map.entry("From keepalived", List.of("import", "sign")),
+            Map.entry("Other", List.of("run", "completion", "help", "version")));
+
     private final Output output;
-    /** The commands by name, in the order of the help. */
+    /** The commands by name, in the order of the reference. */
     private final Map<String, Subcommand> commands = new LinkedHashMap<>();
 
     /**
@@ -89,6 +97,10 @@ public final class Cli {
         commands.put("status", new StatusCommand(output));
         commands.put("history", new HistoryCommand(output));
         commands.put("whatif", new WhatIfCommand(output));
+        commands.put("set", new SetCommand(output));
+        commands.put("get", new GetCommand(output));
+        commands.put("maintenance on", new MaintenanceCommand(output, true));
+        commands.put("maintenance off", new MaintenanceCommand(output, false));
         commands.put("handover", new HandoverCommand(output));
         commands.put("dropped", new DroppedCommand(output));
         commands.put("forget", new ForgetCommand(output));
@@ -96,8 +108,6 @@ public final class Cli {
         commands.put("address remove", new AddressCommand(output, false));
         commands.put("alerts test", new AlertsTestCommand(output));
         commands.put("heal status", new HealStatusCommand(output));
-        commands.put("heal observe", new HealPolicyCommand(output, "observe", "Only watches the Swarm."));
-        commands.put("heal guarded", new HealPolicyCommand(output, "guarded", "Heals once every witness answers."));
 
         commands.put("heal now", new HealNowCommand(output));
         commands.put("completion bash", new CompletionCommand(output, this::root));
@@ -235,6 +245,7 @@ public final class Cli {
                         switch (group) {
                             case "address" -> "Addresses that follow a service.";
                             case "alerts" -> "Messages for people.";
+                            case "maintenance" -> "Takes this host out of service, and back.";
                             case "heal" -> "Healing of the Swarm.";
                             default -> "Completion in shells.";
                         });
@@ -245,6 +256,20 @@ public final class Cli {
         });
         root.addSubcommand("help", CommonOptions.command("help", "Lists the commands."));
         root.addSubcommand("version", CommonOptions.command("version", "Prints the version."));
+        root.usageMessage()
+                .commandListHeading("")
+                .sectionMap()
+                .put(CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Cli::groupedCommands);
         return root;
+    }
+
+    private static String groupedCommands(CommandLine.Help help) {
+        StringBuilder text = new StringBuilder();
+        for (Map.Entry<String, List<String>> group : HELP_GROUPS) {
+            Map<String, CommandLine.Help> listed = new LinkedHashMap<>();
+            group.getValue().forEach(name -> listed.put(name, help.subcommands().get(name)));
+            text.append('\n').append(group.getKey()).append(":\n").append(help.commandList(listed));
+        }
+        return text.toString();
     }
 }

@@ -10,13 +10,13 @@ import picocli.CommandLine.ParseResult;
 /** {@code holdfast handover}: succeeds only if each instance was handed over. */
 record HandoverCommand(Output output) implements Subcommand {
     /** Twice the longest possible Skew_Time, 40.95 s, plus a margin. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(100);
+    static final Duration TIMEOUT = Duration.ofSeconds(100);
 
     @Override
     public CommandSpec spec() {
         return CommonOptions.command(
                         "handover",
-                        "Moves the addresses to another host without a gap. This host stays BACKUP, even with a higher priority.")
+                        "Moves the addresses to another host without a gap. To keep them away, use maintenance.")
                 .addPositional(
                         CommonOptions.argument("INSTANCE", "0..1", "the instance (default: all that are MASTER here)"))
                 .addOption(CommonOptions.runDir());

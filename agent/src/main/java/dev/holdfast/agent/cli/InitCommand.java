@@ -1,10 +1,10 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.config.ConfigHostChecks.Host;
+import dev.holdfast.agent.config.EffectiveSettings;
 import dev.holdfast.agent.config.HoconLoader;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.agent.config.LoadedConfig;
-import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.init.ConfigDraft;
 import dev.holdfast.agent.init.HostSurvey;
 import dev.holdfast.agent.init.InitConfigFile;
@@ -47,7 +47,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private static final Path STDOUT = Path.of("-");
     private static final Pattern COMMA = Pattern.compile("\\s*[, ]\\s*");
     private static final String SHARE_A_SECRET =
-            "Then give them one secret: sudo holdfast token on one host, and sudo holdfast join THAT_HOST on the others.";
+            "Then give them one token: sudo holdfast token on one host, and sudo holdfast join THAT_HOST on the others.";
     private static final String SWARM = "swarm";
     private static final Set<String> ONLY_IN_KEEPALIVED =
             Set.of("virtual_server", "static_ipaddress", "static_routes", "static_rules");
@@ -56,7 +56,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command(
                         "init",
-                        "Writes the first host's configuration and the cluster's secret, or takes over from keepalived."
+                        "Writes the first host's configuration and the cluster's token, or takes over from keepalived."
                                 + " At a terminal, asks for missing options.")
                 .addOption(CommonOptions.option(
                         "--vip",
@@ -80,6 +80,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "--peers",
                         "ADDRESS,...",
                         "for unicast: the addresses of all nodes, or swarm for the Swarm's nodes (default: multicast)"))
+                .addOption(CommonOptions.option(
+                        "--alerts", "URL", "where all hosts send their messages, such as an ntfy topic"))
                 .addOption(CommonOptions.path(
                         "--output",
                         "FILE",
@@ -124,13 +126,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Without a terminal and without --yes, the answer is no. */
     private boolean confirms(ParseResult parsed, String question, boolean byDefault) {
-        if (parsed.hasMatchedOption("--yes")) {
-            return byDefault;
-        }
-        return output.terminal()
-                .ask(question + (byDefault ? " [yes]: " : " [no]: "))
-                .filter(answer -> answer.isBlank() ? byDefault : answer.strip().matches("(?i)y(es)?"))
-                .isPresent();
+        return parsed.hasMatchedOption("--yes") ? byDefault : output.terminal().confirms(question, byDefault);
     }
 
     /** Imports the keepalived.conf, writes the result, and offers to switch the services. */
@@ -148,10 +144,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .println("Nothing was written. Change these lines and run holdfast init again, or add --force.");
             return ExitCode.CONFIGURATION;
         }
-        // It may hold a password.
         ExitCode written = write(
-                draft(parsed, file, imported.hocon()),
-                true,
+                draft(
+                        parsed,
+                        file,
+                        imported.hocon(),
+                        EffectiveSettings.alertUrl(parsed.matchedOptionValue("--alerts", EffectiveSettings.OFF))),
                 imported.warnings(),
                 file,
                 "Wrote " + file + ", for this host. Run holdfast init on the other hosts too.\n" + SHARE_A_SECRET);
@@ -238,7 +236,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Asks for the remaining settings and writes the file. */
     private ExitCode write(ParseResult parsed, HostSurvey host, VipLocation place, Path file)
-            throws IOException, InitRefusedException {
+            throws IOException, InitRefusedException, InterruptedException {
         Optional<ObservedAdvert> master = place.master();
         String address = place.vip().address().toString();
         master.ifPresent(router -> output.err()
@@ -262,7 +260,13 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 peers,
                 parsed.hasMatchedOption("--peers") || isUnicast(master),
                 host.route().map(DefaultGateway.DefaultRoute::gateway));
-        ConfigDraft draft = draft(parsed, file, configFile.text());
+        Optional<URI> alerts = answer(
+                parsed,
+                "--alerts",
+                "A URL for messages, such as https://ntfy.sh/A-TOPIC-THAT-NOBODY-GUESSES",
+                EffectiveSettings.OFF,
+                EffectiveSettings::alertUrl);
+        ConfigDraft draft = draft(parsed, file, configFile.text(), alerts);
         String next = "This host will be a standby for " + address + ", unless you gave it the highest priority.\n"
                 + "Its adverts are not signed, like the others'. Run holdfast init on those hosts too.\n"
                 + SHARE_A_SECRET;
@@ -277,12 +281,13 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                                 + ", with mode 600. To make one: openssl rand -hex 32");
             }
         }
-        return write(
-                draft,
-                configFile.holdsPassword(),
-                List.of(),
-                file,
-                "Wrote " + file + ". To start Holdfast: " + ControlClient.START_COMMAND + "\n" + next);
+        ExitCode written = write(draft, List.of(), file, "Wrote " + file + ".");
+        if (written != ExitCode.DONE || file.equals(STDOUT)) {
+            return written;
+        }
+        ExitCode started = ServiceStart.onThisHost(output).offer(file, isInteractive(parsed));
+        output.out().println(next);
+        return started;
     }
 
     /** Keeps a secret that is there: other hosts may have it. */
@@ -293,8 +298,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 : ClusterSecret.random();
     }
 
-    private static ConfigDraft draft(ParseResult parsed, Path file, String text) {
-        ConfigDraft draft = new ConfigDraft(file.equals(STDOUT) ? ConfigFileOptions.DEFAULT : file, text);
+    private static ConfigDraft draft(ParseResult parsed, Path file, String text, Optional<URI> alerts) {
+        String comment = alerts.isEmpty()
+                ? ""
+                : "# Only the first value. To change it on all hosts: sudo holdfast set alerts URL\n";
+        ConfigDraft draft = new ConfigDraft(file.equals(STDOUT) ? ConfigFileOptions.DEFAULT : file, text + comment);
+        alerts.ifPresent(url -> draft.set("alerts.initial-url", url.toString()));
         if (parsed.hasMatchedOption("--node")) {
             draft.set("node", parsed.matchedOptionValue("--node", ""));
         }
@@ -445,12 +454,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     /**
      * Checks the configuration, then prints or writes it.
      *
-     * @param secret whether only its owner may read it
      * @param printedWarnings warnings that were printed already
      * @param nextSteps the message to print after writing
      */
-    private ExitCode write(
-            ConfigDraft draft, boolean secret, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
+    private ExitCode write(ConfigDraft draft, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
             throws IOException {
         boolean print = file.equals(STDOUT);
         try (draft) {
@@ -470,7 +477,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             if (print) {
                 output.out().print(draft.text());
             } else {
-                draft.commit(secret);
+                draft.commit();
                 output.out().println(nextSteps);
             }
             return ExitCode.DONE;

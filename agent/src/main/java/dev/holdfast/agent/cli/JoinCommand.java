@@ -5,7 +5,6 @@ import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.config.SharedSettings;
-import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.init.ConfigDraft;
 import dev.holdfast.agent.init.HostSurvey;
@@ -22,6 +21,7 @@ import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -66,18 +66,22 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                 .addOption(
                         CommonOptions.path("--output", "FILE", "the configuration (" + ConfigFileOptions.DEFAULT + ")"))
                 .addOption(CommonOptions.flag("--force", "replaces this host's settings with the cluster's"))
+                .addOption(
+                        CommonOptions.flag(
+                                "--accept-commands",
+                                "also copies scripts, hooks and other commands, which run as root (default: asks, or leaves them out)"))
                 .addOption(CommonOptions.runDir());
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) throws ControlException {
+    public ExitCode run(ParseResult parsed) throws ControlException, InterruptedException {
         Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT);
         boolean force = parsed.hasMatchedOption("--force");
         try {
             InetSocketAddress address = address(parsed.matchedPositionalValue(0, ""));
             boolean keeps = !force && ConfigDraft.hasSettings(file);
             if (file.toString().equals("-")) {
-                throw new IllegalArgumentException("--output needs a file, because the secret goes beside it");
+                throw new IllegalArgumentException("--output needs a file, because the token goes beside it");
             }
             if (keeps && (parsed.hasMatchedOption("--priority") || parsed.hasMatchedOption("--interface"))) {
                 throw new IllegalArgumentException(
@@ -107,8 +111,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (ReloadCommand.isRunning(parsed, file)) {
             return new ReloadCommand(output).run(parsed);
         }
-        output.out().println("To start Holdfast: " + ControlClient.START_COMMAND);
-        return ExitCode.DONE;
+        return ServiceStart.onThisHost(output).offer(file, !parsed.hasMatchedOption("--token-file"));
     }
 
     private void join(ParseResult parsed, JoinClient client, ClusterSecret secret, Path file, boolean keeps)
@@ -130,7 +133,11 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                 ? Files.readString(file)
                 : "# Holdfast: the settings of " + client.member()
                         + ", for this host. After a change: sudo holdfast reload\n"
-                        + plan.settings(shared, name, option(parsed, "--interface"), option(parsed, "--priority"))
+                        + plan.settings(
+                                        accepted(parsed, shared, client.member()),
+                                        name,
+                                        option(parsed, "--interface"),
+                                        option(parsed, "--priority"))
                                 .text();
         boolean signed = cluster.members().signing() == MemberList.Signing.REQUIRED;
         try (ConfigDraft draft = new ConfigDraft(file, text)) {
@@ -153,11 +160,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "this host has no address on the cluster's interface; name the right one: --interface NAME");
             }
             var _ = client.ask(new PeerRequest.Join(name, details), PeerReply.Done.class);
-            draft.commit(
-                    keeps
-                            ? ConfigDraft.isPrivate(file)
-                            : text.contains("authentication")
-                                    || checked.config().alerts().isOn());
+            draft.commit();
             output.out()
                     .println("Joined as " + name + ", with the priority " + details.priority() + ". "
                             + (keeps ? "Kept the settings in " : "Wrote ") + file + ".");
@@ -167,14 +170,35 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .println("warning: a host at another address is called " + wanted
                             + " too. If this one replaces it, join again with --node " + wanted);
         }
-        if (!before.alerts().isOn() && shared.load().alerts().isOn()) {
+        if (!before.alerts().isOn()
+                && cluster.members().setting(SettingKey.ALERTS).isEmpty()
+                && shared.load().alerts().isOn()) {
             output.err()
-                    .println("warning: this host sends no messages; copy holdfast.alerts from " + client.member()
-                            + " into " + file);
+                    .println(
+                            "warning: this host sends no messages; to give all hosts a URL: sudo holdfast set alerts URL");
         }
         if (!signed) {
             output.out().println("The adverts are not signed yet. When the last host has joined: sudo holdfast sign");
         }
+    }
+
+    /** Any host with the token may have answered, so its commands are copied only with the operator's consent. */
+    private SharedSettings accepted(ParseResult parsed, SharedSettings shared, String member) {
+        if (shared.commands().isEmpty()) {
+            return shared;
+        }
+        output.err().println("These settings of " + member + " would run programs or write files here, as root:");
+        shared.commands().forEach(line -> output.err().println("    " + line));
+        output.err().flush();
+        if (parsed.hasMatchedOption("--accept-commands")
+                || (!parsed.hasMatchedOption("--token-file")
+                        && output.terminal().confirms("Copy them?", false))) {
+            return shared;
+        }
+        output.err()
+                .println(
+                        "warning: they are left out, so this host runs without those checks and hooks. To copy them, join again with --force --accept-commands");
+        return shared.withoutCommands();
     }
 
     private static <T> Optional<T> option(ParseResult parsed, String name) {

@@ -44,7 +44,7 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
         return ExitCode.DONE;
     }
 
-    private static boolean runSystemctl(String arguments) throws InterruptedException {
+    static boolean runSystemctl(String arguments) throws InterruptedException {
         if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
             return false;
         }

@@ -47,6 +47,13 @@ interface Terminal {
         return ask(question);
     }
 
+    /** Asks a question with the answer yes or no. Without a terminal, and at the end of the input, the answer is no. */
+    default boolean confirms(String question, boolean byDefault) {
+        return ask(question + (byDefault ? " [yes]: " : " [no]: "))
+                .filter(answer -> answer.isBlank() ? byDefault : answer.strip().matches("(?i)y(es)?"))
+                .isPresent();
+    }
+
     /** Waits; false means to stop. */
     boolean pause(Duration howLong);
 

@@ -43,11 +43,11 @@ record TokenCommand(Output output) implements Subcommand {
             try (ConfigDraft draft = new ConfigDraft(file, Files.readString(file))) {
                 draft.setSecret(secret);
                 var _ = draft.check();
-                draft.commit(ConfigDraft.isPrivate(file));
+                draft.commit();
             }
             output.err()
                     .println(
-                            "This host had no secret, so it has a new one. On each other host: sudo holdfast join THIS_HOST");
+                            "This host had no token, so it has a new one. On each other host: sudo holdfast join THIS_HOST");
             output.out().println(secret.token());
             return ReloadCommand.isRunning(parsed, file)
                     ? new ReloadCommand(new Output(output.err(), output.err(), output.terminal())).run(parsed)

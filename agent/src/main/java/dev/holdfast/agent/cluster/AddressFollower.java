@@ -47,6 +47,7 @@ public final class AddressFollower {
 
     private List<InterfaceInfo> interfaces = List.of();
     private String self = "";
+    private boolean maintenance;
     private List<Followed> followed = List.of();
     private Map<String, Standing> standings = Map.of();
 
@@ -139,6 +140,13 @@ public final class AddressFollower {
                 : Optional.of(new Observation.Routers(self, routers));
     }
 
+    /** Keeps all routers of this host in FAULT, or lets them take part again. */
+    public synchronized void setMaintenance(boolean on) {
+        maintenance = on;
+        trackers.setMaintenance(on);
+        publish();
+    }
+
     private void publish() {
         Map<String, Fitness> configured = new HashMap<>();
         for (Followed one : followed) {
@@ -146,7 +154,7 @@ public final class AddressFollower {
             if (spec != null && one.kind() == Serving.Kind.SERVICE) {
                 var _ = engine.track(
                         spec.name(),
-                        switch (fitness(one)) {
+                        switch (maintenance ? Fitness.UNFIT : fitness(one)) {
                             case FIT -> new EffectivePriority(spec.priority(), List.of());
                             case OUTDONE -> new EffectivePriority(1, List.of());
                             case UNPROVEN, UNFIT ->

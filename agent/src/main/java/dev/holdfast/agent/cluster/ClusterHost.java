@@ -24,6 +24,7 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,6 +50,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
     private final AddressFollower addresses;
     private final Membership membership;
     private HoldfastConfig config;
+    private boolean maintenance;
     private MemberList followed = MemberList.EMPTY;
     private @Nullable EngineSpec running;
 
@@ -72,7 +74,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
         return membership;
     }
 
-    /** Gives the engine a configuration, completed from the secret and the member list. */
+    /** Gives the engine a configuration, completed from the token and the member list. */
     public synchronized void apply(HoldfastConfig next, Duration timeout) {
         MemberList list = next.peers().isOn() ? membership.listFor(next.peers().secrets()) : MemberList.EMPTY;
         EngineSpec spec = next.peers().isOn()
@@ -85,11 +87,29 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
                 spec.groups(),
                 spec.startupDelay(),
                 spec.linkDelays());
-        VrrpEngineApi.await(engine.apply(all, next.vrrp().trackedInstances()), timeout);
+        VrrpEngineApi.await(engine.apply(all, trackedInstances(next)), timeout);
         addresses.applied(next, ofServices, list.allowed());
         config = next;
         followed = list;
         running = spec;
+    }
+
+    /** These wait for their trackers before they start. In maintenance all must, or an owner would take its address at once. */
+    private Set<String> trackedInstances(HoldfastConfig next) {
+        return maintenance
+                ? next.vrrp().specs().stream().map(InstanceSpec::name).collect(Collectors.toSet())
+                : next.vrrp().trackedInstances();
+    }
+
+    /** Keeps all routers in FAULT, or lets them take part again, and records that in the member list. */
+    synchronized void setMaintenance(boolean on) {
+        maintenance = on;
+        addresses.setMaintenance(on);
+        membership.setMaintenance(on);
+        if (!on && running != null) {
+            // After a hand-over, a router obeys any MASTER until its configuration is applied again.
+            apply(config, ENGINE_TIMEOUT);
+        }
     }
 
     /** After this, a change of members no longer reaches the engine. */
@@ -187,6 +207,11 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
             // The engine stops, or the interface has just gone. The channel must go on.
             return Set.of();
         }
+    }
+
+    @Override
+    public synchronized Optional<URI> initialAlertUrl() {
+        return config.local().initialAlertUrl();
     }
 
     @Override

@@ -90,6 +90,11 @@ public final class PeerChannelWiring implements AutoCloseable {
         }
     }
 
+    /** Tells the other agents of a change at once; see {@link PeerMessenger#announceMembers}. */
+    public void announceMembers() {
+        messenger.announceMembers();
+    }
+
     public PeersStatus peersStatus() {
         return messenger.status();
     }
@@ -118,7 +123,7 @@ public final class PeerChannelWiring implements AutoCloseable {
     public Membership membership() throws ControlException {
         if (messenger.isOff()) {
             throw new ControlException(
-                    "no-secret: this host has no list of members; run holdfast token on one host, and holdfast join on the others");
+                    "no-token: this host shares nothing with others yet; run holdfast token on one host, and holdfast join on the others");
         }
         return membership;
     }

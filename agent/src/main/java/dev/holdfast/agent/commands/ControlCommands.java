@@ -2,6 +2,8 @@ package dev.holdfast.agent.commands;
 
 import dev.holdfast.agent.address.AddressPermit;
 import dev.holdfast.agent.alerts.Alerts;
+import dev.holdfast.agent.cluster.ClusterSettings;
+import dev.holdfast.agent.cluster.Maintenance;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.ReloadResult;
@@ -70,6 +72,8 @@ public final class ControlCommands {
             PeerChannelWiring peers,
             FirewallProbes probes,
             Alerts alerts,
+            ClusterSettings settings,
+            Maintenance maintenance,
             Supplier<ReloadResult> reload) {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
@@ -111,6 +115,15 @@ public final class ControlCommands {
             peers.membership().disallow(InetAddress.ofLiteral(request.address()));
             return new ControlServer.Empty();
         }));
+        commands.put("set", Handler.of(ClusterSettings.Request.class, request -> {
+            settings.set(request);
+            return new ControlServer.Empty();
+        }));
+        commands.put("get", _ -> settings.values());
+        commands.put("maintenance", Handler.of(Maintenance.Request.class, request -> {
+            maintenance.set(request);
+            return new ControlServer.Empty();
+        }));
         commands.put("alerts-test", _ -> alerts.test(config.get().node()));
         commands.put("reload", _ -> Reloaded.of(reload.get()));
         return commands;
@@ -125,7 +138,7 @@ public final class ControlCommands {
             throws ControlException, InterruptedException {
         if (!config.peers().isOn()) {
             throw new ControlException(
-                    "a forecast needs the other agents, and this one has no secret; see: holdfast status");
+                    "a forecast needs the other agents, and this one has no token; see: holdfast status");
         }
         Placements placements =
                 swarm.healer().flatMap(ControlCommands::placements).orElse(null);

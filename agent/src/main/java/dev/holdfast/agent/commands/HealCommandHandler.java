@@ -6,9 +6,6 @@ import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.HealReport;
 import dev.holdfast.agent.status.SwarmReport;
 import dev.holdfast.agent.text.JsonCodec;
-import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
-import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.loop.Reconciler;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,9 +31,6 @@ public final class HealCommandHandler {
     private final Supplier<Optional<AgentStatus.Healing>> healing;
     private @Nullable FutureTask<List<HealReport.Line>> reading;
 
-    /** The label of the policy to set. */
-    public record Policy(String policy) {}
-
     /** Both are empty while the Swarm is not watched. */
     public HealCommandHandler(Supplier<Optional<Reconciler>> healer, Supplier<Optional<AgentStatus.Healing>> healing) {
         this.healer = healer;
@@ -47,7 +41,6 @@ public final class HealCommandHandler {
     public Map<String, ControlServer.Handler> handlers() {
         return Map.of(
                 "heal", _ -> status(),
-                "heal-policy", ControlServer.Handler.of(Policy.class, this::setPolicy),
                 "heal-preview", _ -> HealNow.Preview.of(requireHealer().orders().preview()),
                 "heal-now", _ -> HealNow.Outcome.order(requireHealer().orders()));
     }
@@ -79,21 +72,6 @@ public final class HealCommandHandler {
             lines.add(JsonCodec.read(line, HealReport.Line.class));
         }
         return lines;
-    }
-
-    private SwarmReport setPolicy(Policy request) throws ControlException {
-        HealMode mode = LabelledEnum.parse(HealMode.class, request.policy());
-        if (mode == null) {
-            throw new ControlException("the policy must be observe or guarded");
-        }
-        Reconciler loop = requireHealer();
-        loop.tell(new Observation.PolicySet(mode));
-        loop.journal()
-                .note(
-                        "policy",
-                        "policy " + mode.label() + ", set by an operator; configured: "
-                                + loop.world().settings().configuredPolicy().label());
-        return SwarmReport.of(healing.get().orElseThrow());
     }
 
     private Reconciler requireHealer() throws ControlException {

@@ -41,7 +41,7 @@ public final class ConfigHostChecks {
     private final boolean scriptsMayForce;
 
     private ConfigHostChecks(Host host, KeyPositions positions, HoldfastConfig config) {
-        this.scriptsMayForce = config.scriptsMayForce(config.swarm().heal().mode());
+        this.scriptsMayForce = config.scriptsMayForce();
         this.host = host;
         this.positions = positions;
     }

@@ -13,14 +13,18 @@ import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Turns HOCON into records, or into a list of all errors. {@link ConfigHostChecks} checks separately whether this host has
@@ -101,7 +105,7 @@ public final class HoconLoader {
 
     /** A hook that forces can be skipped. A check cannot, because a sick host would then look healthy. */
     private static void refuseForcingChecks(HoldfastConfig config, ConfigReport report) throws ConfigException {
-        if (config.scriptsMayForce(config.swarm().heal().mode())) {
+        if (config.scriptsMayForce()) {
             return;
         }
         for (TrackerConfig.ScriptConfig script : config.vrrp().scripts()) {
@@ -200,7 +204,10 @@ public final class HoconLoader {
         SwarmConfig swarm = swarmReader.swarm(swarmSection, swarmWatched, reader.virtualAddresses());
         PeersConfig peers =
                 new PeersReader(report, secretFiles).read(holdfast.section("peers"), reader.virtualAddresses());
-        AlertsConfig alerts = AlertsReader.read(holdfast.secretSection("alerts"), writers, report);
+        HoconSection alertsSection = holdfast.secretSection("alerts");
+        LocalSettings local =
+                AlertsReader.localSettings(alertsSection, overridden(swarmSection.section("heal"), alertsSection));
+        AlertsConfig alerts = AlertsReader.read(alertsSection, local, writers, report);
         holdfast.finish();
         if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {
             report.fault(
@@ -212,7 +219,17 @@ public final class HoconLoader {
         if (vrrpConfig.instances().isEmpty()) {
             report.warn(WarningReason.NO_INSTANCES, vrrp.path("instances"), "no virtual router is configured");
         }
-        return new HoldfastConfig(node, logFormat, httpConfig, vrrpConfig, swarm, peers, alerts);
+        return new HoldfastConfig(node, logFormat, httpConfig, vrrpConfig, swarm, peers, alerts, local);
+    }
+
+    private static Set<SettingKey> overridden(HoconSection heal, HoconSection alerts) {
+        return Stream.of(SettingKey.values())
+                .filter(key -> switch (key) {
+                    case POLICY -> heal.has("policy");
+                    case WITNESSES -> heal.has("witnesses");
+                    case ALERTS -> alerts.has("url");
+                })
+                .collect(Collectors.toSet());
     }
 
     private static String node(String text) {

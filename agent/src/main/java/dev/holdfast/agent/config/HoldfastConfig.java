@@ -2,7 +2,6 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.gate.Gate;
 import java.net.InetSocketAddress;
@@ -18,6 +17,7 @@ import java.util.List;
  * @param swarm how the agent monitors and heals Docker Swarm
  * @param peers the channel between the agents
  * @param alerts where messages for people go
+ * @param local how the file relates to the cluster's settings
  */
 public record HoldfastConfig(
         String node,
@@ -26,17 +26,14 @@ public record HoldfastConfig(
         VrrpConfig vrrp,
         SwarmConfig swarm,
         PeersConfig peers,
-        AlertsConfig alerts) {
+        AlertsConfig alerts,
+        LocalSettings local) {
 
-    /**
-     * Whether a script that forces a new Swarm cluster may run: only if Holdfast does not heal, or the file allows it.
-     *
-     * @param active the policy at this moment
-     */
-    public boolean scriptsMayForce(HealMode active) {
+    /** Whether a script that forces a new Swarm cluster may run. Only the file can allow that: whoever pauses healing with {@code holdfast set} wants no force at all. */
+    public boolean scriptsMayForce() {
         return vrrp.scriptsMayForce()
                 || !swarm.enabled()
-                || Gate.leavesForceToScripts(swarm.heal().mode(), active);
+                || Gate.leavesForceToScripts(swarm.heal().mode());
     }
 
     /**

@@ -66,7 +66,7 @@ final class PeersReader {
                     FaultReason.CONFLICT,
                     peers.path("other-secrets"),
                     "",
-                    "another new secret: by chance, two of these give the adverts' keys the same id");
+                    "another new token: by chance, two of these give the adverts' keys the same id");
         }
         peers.finish();
         return new PeersConfig(listen, secrets, seeds, sign);

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.config;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValueFactory;
@@ -11,15 +12,29 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A configuration on its way from a member to a host that joins. Immutable. */
 public final class SharedSettings {
     private static final String NAME = "the cluster's settings";
     private static final String INSTANCES = "vrrp.instances";
-    private static final List<String> OF_ONE_HOST =
-            List.of("node", "swarm.docker-host", "peers.secret", "peers.other-secrets", "peers.seeds");
+    private static final List<String> OF_ONE_HOST = List.of(
+            "node", "swarm.docker-host", "peers.secret", "peers.other-secrets", "peers.seeds", "alerts.initial-url");
     private static final List<String> OF_ONE_ROUTER =
             List.of("priority", "initial-state", "unicast.source", "multicast.source");
+
+    /** The keys that make the agent run a program or write a file, or that relax the checks on programs. */
+    private static final List<String> PRIVILEGED = List.of(
+            "alerts.command",
+            "swarm.heal.restart-engine",
+            "vrrp.scripts",
+            "vrrp.files",
+            "vrrp.notify",
+            "vrrp.script-writers",
+            "vrrp.scripts-may-force");
+
+    /** The same in each instance and sync group, with the references to those keys. */
+    private static final List<String> PRIVILEGED_IN_ROUTER = List.of("notify", "track.scripts", "track.files");
 
     private final Config settings;
 
@@ -31,9 +46,6 @@ public final class SharedSettings {
     public static SharedSettings read(Path file) throws ConfigException {
         HoldfastConfig config = ConfigLoader.loadForCheck(file).config();
         Config shared = parse(ConfigFileReader.read(file), Optional.of(file.resolveSibling("")));
-        for (String key : OF_ONE_HOST) {
-            shared = shared.withoutPath(key);
-        }
         if (config.peers().signAdverts() != HoldfastConfig.SignAdverts.NEVER) {
             shared = shared.withoutPath("peers.sign-adverts");
         }
@@ -43,6 +55,7 @@ public final class SharedSettings {
             }
         }
         return new SharedSettings(shared)
+                .without(OF_ONE_HOST)
                 .onAnyHost("http.listen", config.http().listen())
                 .onAnyHost("peers.listen", config.peers().listen());
     }
@@ -53,9 +66,42 @@ public final class SharedSettings {
                 : with(key, "0.0.0.0:" + listen.getPort());
     }
 
-    /** Reads a {@link #text()}. It can't include files. */
+    /** Reads a {@link #text()}. It can't include files, or name this host's token or engine. */
     public static SharedSettings parse(String text) throws ConfigException {
-        return new SharedSettings(parse(text, Optional.empty()));
+        return new SharedSettings(parse(text, Optional.empty())).without(OF_ONE_HOST);
+    }
+
+    /** {@return one line for each setting that would give its author root's rights on this host} */
+    public List<String> commands() {
+        return privilegedPaths().stream()
+                .map(path -> path + " = " + settings.getValue(path).render(ConfigRenderOptions.concise()))
+                .toList();
+    }
+
+    /** {@return the settings without the {@link #commands()}} */
+    public SharedSettings withoutCommands() {
+        return without(privilegedPaths());
+    }
+
+    private List<String> privilegedPaths() {
+        Stream<String> inRouters = Stream.of(INSTANCES, "vrrp.groups")
+                .filter(section -> settings.hasPath(section) && settings.getValue(section) instanceof ConfigObject)
+                .flatMap(section -> settings.getObject(section).keySet().stream()
+                        .sorted()
+                        .map(name -> section + "." + ConfigUtil.joinPath(name)))
+                .flatMap(router -> PRIVILEGED_IN_ROUTER.stream().map(key -> router + "." + key));
+        // An empty list runs nothing, and as restart-engine it forbids a restart.
+        return Stream.concat(PRIVILEGED.stream(), inRouters)
+                .filter(path -> settings.hasPath(path) && !List.of().equals(settings.getAnyRef(path)))
+                .toList();
+    }
+
+    private SharedSettings without(List<String> paths) {
+        Config rest = settings;
+        for (String path : paths) {
+            rest = rest.withoutPath(path);
+        }
+        return new SharedSettings(rest);
     }
 
     private static Config parse(String text, Optional<Path> folder) throws ConfigException {
@@ -110,9 +156,10 @@ public final class SharedSettings {
 
     /** {@return HOCON, without the comments: they speak of the other host} */
     public String text() {
-        Config tidy = settings.hasPath("peers") && settings.getObject("peers").isEmpty()
-                ? settings.withoutPath("peers")
-                : settings;
+        Config tidy = without(Stream.of("peers", "alerts")
+                        .filter(key -> settings.hasPath(key) && Map.of().equals(settings.getAnyRef(key)))
+                        .toList())
+                .settings;
         return tidy.atKey("holdfast")
                 .root()
                 .render(ConfigRenderOptions.concise().setFormatted(true).setJson(false))

@@ -22,6 +22,8 @@ import java.util.stream.Collectors;
 
 /** Reads {@code swarm}: the Docker engine and healing. */
 final class SwarmReader {
+    static final String WITNESSES_FORM = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
+
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration HOUR = Duration.ofHours(1);
 
@@ -58,24 +60,8 @@ final class SwarmReader {
         HealConfig defaults = HealConfig.defaults();
         HealMode policy = heal.choice("policy", List.of(HealMode.values()), defaults.mode());
         Duration hold = heal.duration("hold", Duration.ofMillis(100), HOUR, defaults.hold());
-        String witnessForm = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
-        List<HoconSection.Placed<Witness>> witnesses = heal.list("witnesses", witnessForm, text -> {
-            Witness witness = Witness.parse(text);
-            if (witness == null) {
-                throw new IllegalArgumentException(witnessForm);
-            }
-            // A MASTER answers for a virtual address itself, even when it is cut off from the network.
-            boolean virtual = switch (witness) {
-                case Witness.Gateway() -> false;
-                case Witness.Host(InetAddress address) -> vips.contains(address);
-                case Witness.Tcp(Endpoint endpoint) ->
-                    vips.stream().anyMatch(vip -> vip.getHostAddress().equals(endpoint.host()));
-            };
-            if (virtual) {
-                throw new HoconSection.OutOfRangeException(witnessForm);
-            }
-            return witness;
-        });
+        List<HoconSection.Placed<Witness>> witnesses =
+                heal.list("witnesses", WITNESSES_FORM, text -> witness(text, vips));
         HoconSection backoff = heal.section("backoff");
         Duration max = backoff.duration("max", defaults.backoffMin(), HOUR, defaults.backoffMax());
         backoff.finish();
@@ -128,5 +114,23 @@ final class SwarmReader {
             throw new IllegalArgumentException(text);
         }
         return uri;
+    }
+
+    static Witness witness(String text, Set<InetAddress> vips) {
+        Witness witness = Witness.parse(text);
+        if (witness == null) {
+            throw new IllegalArgumentException(WITNESSES_FORM);
+        }
+        // A MASTER answers for a virtual address itself, even when it is cut off from the network.
+        boolean virtual = switch (witness) {
+            case Witness.Gateway() -> false;
+            case Witness.Host(InetAddress address) -> vips.contains(address);
+            case Witness.Tcp(Endpoint endpoint) ->
+                vips.stream().anyMatch(vip -> vip.getHostAddress().equals(endpoint.host()));
+        };
+        if (virtual) {
+            throw new HoconSection.OutOfRangeException(WITNESSES_FORM);
+        }
+        return witness;
     }
 }

@@ -204,8 +204,7 @@ public final class FirewallProbes {
             List<InstanceSpec> specs = plan.config().vrrp().specs();
             if (peers.hosts().off()) {
                 return new Report(
-                        List.of(),
-                        List.of("packets between the hosts: this agent has no secret; see: holdfast status"));
+                        List.of(), List.of("packets between the hosts: this agent has no token; see: holdfast status"));
             }
             // The status lists no link-local addresses, so each agent is asked for each of them.
             List<InetAddress> linkLocal = specs.stream()

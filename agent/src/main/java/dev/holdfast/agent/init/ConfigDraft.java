@@ -12,8 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -81,26 +79,14 @@ public final class ConfigDraft implements AutoCloseable {
                 .toList();
     }
 
-    /**
-     * Puts the files in place.
-     *
-     * @param isPrivate whether only the owner may read the configuration; otherwise every user can check it
-     */
-    public void commit(boolean isPrivate) throws IOException {
+    /** Puts the files in place, readable by their owner only: URLs and commands may hold passwords. */
+    public void commit() throws IOException {
         Path target = Files.exists(file) ? file.toRealPath() : file;
         Path draft = writeBeside(target, text);
-        if (!isPrivate) {
-            Files.setPosixFilePermissions(draft, PosixFilePermissions.fromString("rw-r--r--"));
-        }
         if (secret != null) {
             Files.move(writeBeside(file, secret.token() + "\n"), secretFile(file), StandardCopyOption.ATOMIC_MOVE);
         }
         Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
-    }
-
-    /** {@return whether an existing file is closed to other users} */
-    public static boolean isPrivate(Path file) throws IOException {
-        return !Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
     }
 
     /** Only its owner can read a temporary file. */

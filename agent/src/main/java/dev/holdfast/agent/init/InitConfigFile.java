@@ -44,11 +44,6 @@ public record InitConfigFile(
         peers = List.copyOf(peers);
     }
 
-    /** If true, only the owner may read the file. */
-    public boolean holdsPassword() {
-        return password().isPresent();
-    }
-
     /** The file. */
     public String text() {
         return """
@@ -173,12 +168,11 @@ public record InitConfigFile(
     private String healing() {
         return gateway.map(address -> """
                   # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
-                  # is not cut off: the default gateway, here %s. "observe" instead of "guarded" only reports what it would do.
-                  swarm.heal { policy = guarded, witnesses = [gateway] }
+                  # is not cut off: the default gateway, here %s. To only watch, on all hosts: sudo holdfast set policy observe
                 """.formatted(address.getHostAddress())).orElse("""
                   # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
                   # is not cut off. There is no default gateway here: name an address that every node reaches, or nothing is healed.
-                  #swarm.heal { policy = guarded, witnesses = ["10.0.0.1"] }
+                  # For all hosts: sudo holdfast set witnesses ADDRESS
                 """);
     }
 }

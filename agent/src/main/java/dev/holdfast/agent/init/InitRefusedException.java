@@ -21,7 +21,7 @@ public final class InitRefusedException extends Exception {
 
     /** Why no configuration is written for an address: two hosts could hold it at the same time. */
     public enum InitRefusal {
-        /** A cluster has the address, and a host needs its secret to take part. */
+        /** A cluster has the address, and a host needs its token to take part. */
         CLUSTER_RUNS,
         /** The token is not the cluster's. */
         WRONG_TOKEN,

@@ -54,7 +54,7 @@ public final class JoinClient implements AutoCloseable {
             if (state.connected() && state.name() != null) {
                 return state.name();
             }
-            if (refusal == PeerRefusal.WRONG_SECRET) {
+            if (refusal == PeerRefusal.WRONG_TOKEN) {
                 throw new InitRefusedException(
                         InitRefusal.WRONG_TOKEN, where + " has another token; print it there: sudo holdfast token");
             }

@@ -47,7 +47,7 @@ public final class ClusterAdverts {
                 .map(secret -> new HmacKey(secret.advertKeyId(), secret.advertKey()))
                 .toList();
         MemberList.Signing step = signing(config.peers(), list);
-        MemberList here = new MemberList(list.entries(), step, list.addresses());
+        MemberList here = new MemberList(list.entries(), step, list.addresses(), list.settings());
         return new EngineSpec(
                 written.instances().stream()
                         .map(spec -> spec.with(

@@ -9,18 +9,23 @@ import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateFolder;
 import java.net.InetAddress;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +40,22 @@ public final class Membership {
     private final Map<String, MemberList> heard = new HashMap<>();
 
     private volatile MemberList list = MemberList.EMPTY;
-    private @Nullable String cluster;
+
+    /** The ids of the tokens whose holders could have written to the list. */
+    private Set<String> tokenIds = Set.of();
+
+    /** The ids of the tokens that the configuration accepts. */
+    private Set<String> acceptedIds = Set.of();
+
+    /** The ids of the tokens that it has stopped accepting. */
+    private final Set<String> retiredIds = new HashSet<>();
+
+    /** The members that have answered since the channel opened, and so have an accepted token. */
+    private final Set<String> verified = new HashSet<>();
+
+    private Consumer<Change> listener = _ -> {};
+    private boolean loaded;
+    private boolean maintenance;
     private boolean saved = true;
     private Surroundings around = new Surroundings("", Set.of(), Set.of(), Set.of());
 
@@ -49,6 +69,14 @@ public final class Membership {
      */
     record Surroundings(String self, Set<String> connected, Set<InetAddress> routers, Set<InetAddress> seeds) {}
 
+    /**
+     * A change of the list.
+     *
+     * @param news false if this host only catches up with what the others have announced already
+     * @param running the agents that answer, this one first
+     */
+    public record Change(MemberList before, MemberList after, boolean news, List<String> running) {}
+
     /** @param folder not used by an agent without a secret */
     public Membership(Supplier<StateFolder> folder) {
         this.folder = folder;
@@ -59,33 +87,67 @@ public final class Membership {
         return list;
     }
 
-    /** @param cluster identifies the secret that the list belongs to */
-    record Saved(String cluster, MemberList list) {}
+    /** Sets the listener for changes. It is called under this object's lock, so it must not block. */
+    public synchronized void onChange(Consumer<Change> next) {
+        listener = next;
+    }
+
+    /** The content of the file. */
+    record Saved(Set<String> tokenIds, Set<String> retiredIds, MemberList list) {}
 
     /** {@return the list, if it belongs to one of these secrets} A host must not carry it into another cluster. */
     public synchronized MemberList listFor(List<ClusterSecret> secrets) {
-        if (cluster == null) {
+        if (!loaded) {
             Saved read = Objects.requireNonNullElse(
-                    folder.get().loadOrNull(FILE, Saved.class), new Saved("", MemberList.EMPTY));
-            cluster = read.cluster();
+                    folder.get().loadOrNull(FILE, Saved.class), new Saved(Set.of(), Set.of(), MemberList.EMPTY));
+            loaded = true;
+            tokenIds = read.tokenIds();
+            retiredIds.addAll(read.retiredIds());
             list = read.list();
         }
-        return secrets.stream().map(Membership::clusterOf).anyMatch(cluster::equals) ? list : MemberList.EMPTY;
+        return secrets.stream().map(Membership::idOf).anyMatch(tokenIds::contains) ? list : MemberList.EMPTY;
     }
 
     /** Call it while the channel is closed, before it opens with these secrets. */
     synchronized void open(List<ClusterSecret> secrets) {
         MemberList kept = listFor(secrets);
         if (!kept.equals(list)) {
-            LOG.warn("Peers: the secret is new, so the list of members starts anew");
+            LOG.warn("Peers: the token is new, so the members and the cluster's settings start anew");
+            tokenIds = Set.of();
         }
         list = kept;
-        cluster = clusterOf(secrets.getFirst());
+        acceptedIds = secrets.stream().map(Membership::idOf).collect(Collectors.toSet());
+        tokenIds = Stream.concat(tokenIds.stream(), acceptedIds.stream()).collect(Collectors.toSet());
+        retiredIds.removeAll(acceptedIds);
         saved = false;
         heard.clear();
+        verified.clear();
     }
 
-    private static String clusterOf(ClusterSecret secret) {
+    /**
+     * Starts a new list if a token is no longer accepted, because its holder may have planted entries. Call it once the members have had time to reconnect.
+     *
+     * @return whether it did
+     */
+    synchronized boolean renewIfTokenRetired() {
+        if (tokenIds.equals(acceptedIds)) {
+            return false;
+        }
+        retiredIds.addAll(tokenIds);
+        retiredIds.removeAll(acceptedIds);
+        tokenIds = acceptedIds;
+        saved = false;
+        store(list().renewed(verified));
+        LOG.warn("Peers: the old token is gone, so the members start anew: {}", new TreeSet<>(verified));
+        return true;
+    }
+
+    /** {@return the list as it is sent to another agent} */
+    synchronized PeerRequest.Members offer() {
+        return new PeerRequest.Members(list, tokenIds);
+    }
+
+    private static String idOf(ClusterSecret secret) {
         return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
     }
 
@@ -93,7 +155,13 @@ public final class Membership {
     synchronized void round(Surroundings now, Member.Details own, MemberList.Signing signing) {
         around = now;
         heard.keySet().retainAll(now.connected());
-        store(list().describe(now.self(), own).atLeast(signing).finishSigning());
+        running().stream()
+                .filter(name -> name.equals(now.self()) || list().has(name))
+                .forEach(verified::add);
+        store(list().describe(now.self(), own)
+                .withMaintenance(now.self(), maintenance)
+                .atLeast(signing)
+                .finishSigning());
     }
 
     /** {@return whether an agent is known to have the current list} */
@@ -102,9 +170,16 @@ public final class Membership {
     }
 
     /** {@return the list after merging another agent's} */
-    synchronized MemberList merge(String from, MemberList theirs) {
+    synchronized MemberList merge(String from, MemberList theirs, Set<String> theirTokenIds) {
+        boolean catchesUp =
+                heard.isEmpty() && (list().has(from) || !around.seeds().isEmpty());
         heard.put(from, theirs);
-        store(list().merge(theirs));
+        if (Collections.disjoint(theirTokenIds, retiredIds)) {
+            store(list().merge(theirs), !catchesUp);
+        } else if (!list().has(from)) {
+            // That agent has not renewed its list yet, so only its own entry can be trusted.
+            theirs.entry(from).ifPresent(own -> store(list().join(from, own.details())));
+        }
         return list();
     }
 
@@ -155,6 +230,7 @@ public final class Membership {
             throw new ControlException("host-runs: stop Holdfast on " + name + " first, and forget it on another host");
         }
         store(next.forget(name));
+        requireChanged(!list().has(name));
     }
 
     /**
@@ -199,10 +275,43 @@ public final class Membership {
                     + " is not allowed; holdfast status lists those that are");
         }
         store(list().disallow(address));
+        requireChanged(!list().allows(address));
+    }
+
+    /** Changes a setting on all members. */
+    public synchronized void set(SettingKey key, String value) throws ControlException {
+        store(list().set(key, value, around.self(), System.currentTimeMillis()));
+        requireChanged(list().setting(key).orElseThrow().value().equals(value));
+    }
+
+    /** Gives a setting its first value, which loses against every {@link #set}. */
+    synchronized void initialize(SettingKey key, String value) {
+        if (list().setting(key).isEmpty()) {
+            store(list().set(key, value, around.self(), 0), false);
+        }
+    }
+
+    /** Records in this host's entry whether it is in maintenance. */
+    public synchronized void setMaintenance(boolean on) {
+        maintenance = on;
+        if (list().has(around.self())) {
+            store(list().withMaintenance(around.self(), on));
+        }
+    }
+
+    private static void requireChanged(boolean changed) throws ControlException {
+        if (!changed) {
+            throw new ControlException(
+                    "forged-entry: somebody with your token has made that entry unchangeable; change the token");
+        }
+    }
+
+    private void store(MemberList next) {
+        store(next, true);
     }
 
     /** A list that can't be saved is still used, because adverts depend on it. */
-    private void store(MemberList next) {
+    private void store(MemberList next, boolean news) {
         MemberList before = list();
         if (saved && next.equals(before)) {
             return;
@@ -218,7 +327,8 @@ public final class Membership {
                     "Peers: signed adverts are {}",
                     next.signing() == MemberList.Signing.REQUIRED ? "required" : "sent");
         }
-        saved = folder.get().trySave(FILE, new Saved(Objects.requireNonNullElse(cluster, ""), next));
+        saved = folder.get().trySave(FILE, new Saved(tokenIds, retiredIds, next));
         list = next;
+        listener.accept(new Change(before, next, news, running()));
     }
 }

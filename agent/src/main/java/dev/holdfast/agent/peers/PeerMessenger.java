@@ -20,9 +20,11 @@ import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.world.Hosts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -47,7 +49,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Talks to the other agents: exchanges reports once a second, and sends and answers requests. Without a secret, the
+ * Talks to the other agents: exchanges reports once a second, and sends and answers requests. Without a token, the
  * channel is not loaded and there are no peers.
  */
 public final class PeerMessenger implements Peers, AutoCloseable {
@@ -59,6 +61,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     /** A survey lists all interfaces, and a Docker host has one for each container. */
     private static final int QUIET_ROUNDS_PER_SURVEY = 5;
+
+    /** How long the members have to reconnect after a token was retired. */
+    private static final Duration RENEWAL_DELAY = Duration.ofSeconds(15);
 
     /** Short, because shutdown waits for it. */
     private static final Duration GOODBYE_TIMEOUT = Duration.ofMillis(500);
@@ -87,6 +92,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private @Nullable Thread thread;
     private @Nullable Cluster surveyed;
     private long quietRounds;
+    private long openedNanos;
 
     /** What the member list needs from the rest of the agent. */
     public interface ThisHost {
@@ -99,8 +105,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         /** {@return the hosts whose adverts were accepted last} */
         Set<InetAddress> masters();
 
-        /** {@return the hosts that were last heard to sign adverts with the secret} */
+        /** {@return the hosts that were last heard to sign adverts with the token} */
         Set<InetAddress> signers();
+
+        /** {@return the alert URL for a cluster that has none yet} */
+        Optional<URI> initialAlertUrl();
 
         /** {@return the settings for a host that joins} */
         SharedSettings settings() throws ConfigException;
@@ -208,6 +217,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     PeerLimits.DEFAULT);
             membership.open(current.config().secrets());
             channel = newChannel;
+            openedNanos = System.nanoTime();
             // A host that joins must find this one in the list.
             round(current);
             newChannel.start();
@@ -225,6 +235,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             return;
         }
         List<PeerState> states = open.peers();
+        if (System.nanoTime() - openedNanos > RENEWAL_DELAY.toNanos() && membership.renewIfTokenRetired()) {
+            reports.all().stream()
+                    .map(Hosts.Host::name)
+                    .filter(name -> !membership.list().has(name))
+                    .forEach(reports::forget);
+        }
         Cluster cluster = new Cluster(current, membership.list(), states);
         if (!cluster.isWhole() || !cluster.equals(surveyed) || ++quietRounds % QUIET_ROUNDS_PER_SURVEY == 0) {
             survey(current, states);
@@ -285,6 +301,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 host.follow(before),
                 ClusterAdverts.signing(
                         current.config(), missedSigning ? before.atLeast(MemberList.Signing.STARTED) : before));
+        host.initialAlertUrl().ifPresent(url -> membership.initialize(SettingKey.ALERTS, url.toString()));
         before.entries().stream()
                 .filter(entry -> !entry.present())
                 .map(Member::name)
@@ -298,9 +315,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 var _ = report(name, REPORT_TIMEOUT);
             }
             if (!membership.isKnownTo(name)
-                    && ask(name, new PeerRequest.Members(membership.list()), REPORT_TIMEOUT)
-                            instanceof PeerReply.Members(MemberList theirs)) {
-                var _ = merge(name, theirs);
+                    && ask(name, membership.offer(), REPORT_TIMEOUT)
+                            instanceof PeerReply.Members(MemberList theirs, Set<String> tokenIds)) {
+                merge(name, theirs, tokenIds);
             }
         } finally {
             reportsInFlight.remove(name);
@@ -311,13 +328,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     /** News does not wait for the next round: a new unicast peer must get adverts before it becomes MASTER. */
-    private MemberList merge(String from, MemberList theirs) {
+    private void merge(String from, MemberList theirs, Set<String> tokenIds) {
         MemberList before = membership.list();
-        MemberList after = membership.merge(from, theirs);
+        MemberList after = membership.merge(from, theirs, tokenIds);
         if (!after.equals(before)) {
             wake.release();
         }
-        return after;
     }
 
     int configured() {
@@ -447,7 +463,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private PeerReply answer(String from, PeerRequest request) {
         return switch (request) {
-            case PeerRequest.Members(MemberList theirs) -> new PeerReply.Members(merge(from, theirs));
+            case PeerRequest.Members(MemberList theirs, Set<String> tokenIds) -> {
+                merge(from, theirs, tokenIds);
+                PeerRequest.Members merged = membership.offer();
+                yield new PeerReply.Members(merged.mine(), merged.tokenIds());
+            }
             case PeerRequest.Settings _ -> sharedSettings();
             case PeerRequest.Join join -> {
                 PeerReply reply = membership.join(join);
@@ -511,6 +531,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
      */
     public void announceHandOver() {
         announce(new PeerRequest.HandedOver());
+    }
+
+    /** Sends the member list to the other agents now. Blocks for up to {@link #GOODBYE_TIMEOUT}. */
+    public void announceMembers() {
+        announce(membership.offer());
     }
 
     private void announce(PeerRequest announcement) {

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 /** Keeps the rows of {@link Hosts}. Thread-safe. */
 final class PeerReports {
 
-    /** More agents than any cluster has. Anyone with the secret could invent unlimited names. */
+    /** More agents than any cluster has. Anyone with the token could invent unlimited names. */
     private static final int MAX_AGENTS = 256;
 
     private final SortedMap<String, Hosts.Host> hosts = new TreeMap<>();

@@ -34,6 +34,8 @@ import java.util.stream.Stream;
  * @param swarm empty if the Swarm is not watched
  * @param peers the channel to the other agents
  * @param alerts what became of the messages
+ * @param settings the shared settings as this host uses them
+ * @param maintenance the hosts that are out of service
  * @param process the agent's own counters
  * @param serviceRouters those of the allowed addresses
  */
@@ -49,6 +51,8 @@ public record AgentStatus(
         Optional<Healing> swarm,
         PeersStatus peers,
         AlertStatus alerts,
+        List<SettingStatus> settings,
+        MaintenanceStatus maintenance,
         ProcessCounters process,
         List<InstanceStatus> serviceRouters) {
     /** Copies the collections. */

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Causes;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.PriorityRange;
 import java.time.Duration;
@@ -44,6 +45,8 @@ public final class ClusterFindings {
             Map.entry("transports", instance -> instance.transport().label()),
                     Map.entry("intervals (ms)", Instance::advertIntervalMillis));
 
+    private static final String END_MAINTENANCE = "Bring a host back into service: sudo holdfast maintenance off";
+
     private final List<Agent> agents;
     private final Instant now;
     private final long silent;
@@ -65,11 +68,15 @@ public final class ClusterFindings {
     static List<Finding> of(List<Agent> agents, Instant now) {
         ClusterFindings all = new ClusterFindings(
                 agents.stream()
-                        .filter(agent -> agent.silence() != Silence.NOT_STARTED)
+                        .filter(agent ->
+                                agent.silence() != Silence.NOT_STARTED && agent.silence() != Silence.MAINTENANCE)
                         .toList(),
                 now);
         all.compare();
         agents.forEach(all::addReported);
+        if (agents.stream().anyMatch(Agent::inMaintenance)) {
+            all.found.removeIf(each -> each.code() == Code.NOBODY_TAKES_OVER);
+        }
         return Causes.fold(all.found);
     }
 
@@ -126,6 +133,8 @@ public final class ClusterFindings {
         }
         checkLeaders();
         checkAlerts();
+        checkServicesInMaintenance();
+        Stream.of(SettingKey.values()).forEach(this::checkSetting);
         for (SharedAddresses each : SharedAddresses.of(agents)) {
             checkHolders(each);
             checkTransports(each);
@@ -218,8 +227,54 @@ public final class ClusterFindings {
                     "alerts",
                     "alerts are not set on " + hosts.get(false) + ", so no message would tell you of the loss of "
                             + hosts.get(true),
-                    edit("copy holdfast.alerts to each host, then there: sudo holdfast reload"));
+                    "Give all hosts a URL with sudo holdfast set alerts URL, or copy alerts.command into the file of each.");
         }
+    }
+
+    /** Without a file that overrides it, hosts differ only for the moment that a change needs to spread. */
+    private void checkSetting(SettingKey key) {
+        Map<String, SettingStatus> byHost = new TreeMap<>();
+        for (Agent agent : agents) {
+            Stream.ofNullable(agent.status())
+                    .flatMap(status -> status.settings().stream())
+                    .filter(setting -> setting.key() == key)
+                    .forEach(setting -> byHost.put(agent.name(), setting));
+        }
+        Map<String, List<String>> byValue = new TreeMap<>();
+        byHost.forEach((host, setting) ->
+                byValue.computeIfAbsent(setting.value(), _ -> new ArrayList<>()).add(host));
+        List<String> own = byHost.entrySet().stream()
+                .filter(host -> host.getValue().inFile()
+                        && (byValue.size() > 1 || host.getValue().overridesCluster()))
+                .map(Map.Entry::getKey)
+                .toList();
+        if (!own.isEmpty()) {
+            String values = byValue.entrySet().stream()
+                    .map(each -> each.getKey() + " on " + Layout.and(each.getValue()))
+                    .collect(Collectors.joining("; "));
+            add(
+                    Code.SETTING_DIFFERS,
+                    key.label(),
+                    "the file on " + Layout.and(own) + " overrides the cluster's " + key.label() + ": " + values,
+                    "Remove " + key.path() + " from the file on " + Layout.and(own)
+                            + ", and reload there. To choose for all hosts: sudo holdfast set " + key.label()
+                            + " VALUE");
+        }
+    }
+
+    /** No host reports such an address as unserved, because a container is ready for it. */
+    private void checkServicesInMaintenance() {
+        List<String> out =
+                agents.stream().filter(Agent::inMaintenance).map(Agent::name).toList();
+        Stream.ofNullable(agents.getFirst().status())
+                .flatMap(own -> own.serviceAddresses().stream())
+                .filter(each -> each.holders().isEmpty() && !each.ready().isEmpty() && out.containsAll(each.ready()))
+                .forEach(each -> add(
+                        Code.NO_MASTER,
+                        each.address(),
+                        "no host holds " + each.address() + ", because it has a container only on "
+                                + Layout.and(each.ready()),
+                        END_MAINTENANCE));
     }
 
     private void checkLeaders() {
@@ -265,7 +320,7 @@ public final class ClusterFindings {
                     silent == 0 ? "no host holds " : "no host that responds holds ",
                     shared,
                     "",
-                    Advice.remedy(Code.NO_MASTER));
+                    agents.stream().anyMatch(Agent::inMaintenance) ? END_MAINTENANCE : Advice.remedy(Code.NO_MASTER));
         }
         if (masters.size() == 1
                 && agents.size() > 1

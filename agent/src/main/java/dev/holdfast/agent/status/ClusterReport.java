@@ -76,7 +76,7 @@ public record ClusterReport(
             return swarm().filter(swarm -> !swarm.isOld(now.plusSeconds(clockSkewSeconds)));
         }
 
-        /** {@return whether it has no secret, and so knows nothing of the others} */
+        /** {@return whether it has no token, and so knows nothing of the others} */
         public boolean hasNoChannel() {
             return status != null && !status.peers().on();
         }
@@ -85,6 +85,11 @@ public record ClusterReport(
         public boolean runs(SwarmReport.Voter manager) {
             return String.valueOf(manager.endpoint()).startsWith(address + ":")
                     || manager.hostname().equals(name());
+        }
+
+        /** {@return whether an operator has taken it out of service} */
+        public boolean inMaintenance() {
+            return status == null ? silence == Silence.MAINTENANCE : status.maintenance();
         }
 
         String notResponding(Instant now) {
@@ -97,6 +102,8 @@ public record ClusterReport(
     public enum Silence implements LabelledEnum {
         /** It has joined, but its agent has never been heard. */
         NOT_STARTED,
+        /** An operator has taken it out of service. */
+        MAINTENANCE,
         /** Its reports still arrive. */
         ONE_WAY
     }

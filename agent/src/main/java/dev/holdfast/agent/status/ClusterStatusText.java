@@ -41,7 +41,7 @@ public final class ClusterStatusText {
     private static String howToJoin(ClusterReport all) {
         Agent here = all.agents().getFirst();
         if (here.hasNoChannel()) {
-            return all.findings().anyMatch(found -> found.code() == Code.NO_SECRET)
+            return all.findings().anyMatch(found -> found.code() == Code.NO_TOKEN)
                     ? ""
                     : PeersStatus.LACKS + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4);
         }
@@ -87,6 +87,12 @@ public final class ClusterStatusText {
     }
 
     private static String state(Agent agent, Clock clock) {
+        if (agent.inMaintenance()) {
+            return "in maintenance"
+                    + (agent.status() == null
+                            ? ", " + agent.notResponding(clock.instant())
+                            : "; to end it, run there: sudo holdfast maintenance off");
+        }
         if (agent.silence() == ClusterReport.Silence.NOT_STARTED) {
             return agent.error();
         }

@@ -33,7 +33,7 @@ public final class HealText {
         return line("Swarm: ", state(swarm) + after(" for ", span(swarm.since(), now)) + after(": ", swarm.detail()))
                 + ageIfOld(swarm, now)
                 + line("This host: ", swarm.master() ? "MASTER" : "not MASTER, so it forces nothing")
-                + line("Policy: ", policy(swarm))
+                + line("Policy: ", swarm.policy().label())
                 + line("Now: ", swarm.plan().replace('-', ' ') + " [" + swarm.reason() + "]: " + swarm.explanation())
                 + line("Next: ", next)
                 + diagnosis(swarm.diagnosis())
@@ -57,7 +57,7 @@ public final class HealText {
                 : swarm.diagnosis().text() + "; for the fix, see: sudo holdfast heal status";
         return line("Swarm: ", state(swarm) + after(", ", swarm.detail()))
                 + ageIfOld(swarm, now)
-                + line("  policy: ", policy(swarm))
+                + line("  policy: ", swarm.policy().label())
                 + line("  now: ", swarm.plan() + after(", ", swarm.explanation()) + " [" + swarm.reason() + "]")
                 + after("  services: ", services(swarm.services()))
                 + line("  problem on this host: ", sickness)
@@ -73,13 +73,6 @@ public final class HealText {
 
     static boolean isIdle(String plan) {
         return plan.equals(Plan.allWell().kind());
-    }
-
-    /** {@return the active policy, and whether an operator set it} */
-    public static String policy(SwarmReport swarm) {
-        String set = " (set by an operator at " + utc(swarm.policySetAt()) + "; configured: "
-                + swarm.configuredPolicy().label() + ")";
-        return swarm.policy().label() + (swarm.policySetAt() == null ? "" : set);
     }
 
     /** The worst view counts, because another one may be old. */
@@ -166,7 +159,7 @@ public final class HealText {
                     case null, default -> "the next check" + when;
                 };
             case "would-force" ->
-                "nothing, because the policy is observe; holdfast heal guarded turns healing on, holdfast heal now heals once";
+                "nothing, because the policy is observe; holdfast set policy guarded turns healing on, holdfast heal now heals once";
             case "force" -> "the agent waits for Docker's answer, then reads the state again";
             case "refuse" -> afterRefusal(reason);
             default -> "the agent polls Docker again in 2 s";
@@ -189,8 +182,8 @@ public final class HealText {
                 "the agent checks every 2 s: ping those hosts in both directions, and open port 2377 (TCP), also in "
                         + "this host's own firewall. If their engines are dead: holdfast heal now";
             case WITNESS_ELSEWHERE ->
-                "nothing, until swarm.heal.witnesses names a host on the network of the Swarm (reload after the "
-                        + "change). If you know that this host is not cut off: holdfast heal now";
+                "nothing, until you name a host on the network of the Swarm: holdfast set witnesses ADDRESS."
+                        + " If you know that this host is not cut off: holdfast heal now";
             case WITNESS_SILENT, NO_WITNESS, WITNESS_IS_SELF ->
                 "the agent checks every 2 s, and heals when a usable witness answers. If you know that this host is "
                         + "not cut off: holdfast heal now";

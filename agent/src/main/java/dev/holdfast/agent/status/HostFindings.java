@@ -3,6 +3,8 @@ package dev.holdfast.agent.status;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -90,6 +92,11 @@ public final class HostFindings {
                     "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
         }
         status.swarm().ifPresent(found::checkSwarm);
+        List<SwarmNode> nodes = status.swarm()
+                .map(healing -> healing.round().world().engine().snapshot())
+                .map(SwarmSnapshot::nodes)
+                .orElse(List.of());
+        found.problems.removeIf(problem -> status.maintenance().explains(problem, nodes));
         return found.problems.stream()
                 .map(each -> each.foundHere(status.node()))
                 .sorted(Comparator.comparing(problem -> problem.code().severity()))
@@ -259,7 +266,7 @@ public final class HostFindings {
     private void checkSwarm(AgentStatus.Healing healing) {
         problems.addAll(Findings.of(healing.round(), status.node()));
         if (!status.peers().on() && healing.round().world().managers().size() > 1) {
-            add(Code.NO_SECRET, "", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
+            add(Code.NO_TOKEN, "", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
         }
     }
 }

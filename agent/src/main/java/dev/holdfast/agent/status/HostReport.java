@@ -59,6 +59,8 @@ public record HostReport(
         @JsonInclude(NON_NULL) SwarmReport.@Nullable Maintenance managers,
         PeersStatus peers,
         @Nullable AlertStatus alerts,
+        List<SettingStatus> settings,
+        boolean maintenance,
         AgentStatus.@Nullable ProcessCounters process,
         List<String> addresses,
         Map<String, List<String>> interfaces) {
@@ -164,6 +166,8 @@ public record HostReport(
                 status.swarm().map(SwarmReport.Maintenance::of).orElse(null),
                 status.peers(),
                 status.alerts(),
+                status.settings(),
+                status.maintenance().here(),
                 status.process(),
                 addresses,
                 interfaces);

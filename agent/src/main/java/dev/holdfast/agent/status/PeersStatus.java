@@ -26,7 +26,7 @@ public record PeersStatus(
         boolean awaitsSigning) {
     /** What an agent without a secret can't do. */
     public static final String LACKS =
-            "This agent has no secret, so it talks to no other agent: it shows only this host,"
+            "This agent has no token, so it talks to no other agent: it shows only this host,"
                     + " heals a Swarm only as its last living manager, and can't tell a planned reboot from a loss";
 
     /** The commands that give it one. */
@@ -35,7 +35,7 @@ public record PeersStatus(
 
     /** There is no channel. */
     public static final PeersStatus OFF = new PeersStatus(
-            false, "no secret is configured (holdfast.peers.secret)", 0, List.of(), Map.of(), Map.of(), false);
+            false, "no token is configured (holdfast.peers.secret)", 0, List.of(), Map.of(), Map.of(), false);
 
     /** Copies the collections. */
     public PeersStatus {

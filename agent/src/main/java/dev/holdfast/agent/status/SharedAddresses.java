@@ -93,7 +93,7 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
                 in(VrrpState.BACKUP).stream().mapToInt(Member::priority).max().orElse(0);
         return in(VrrpState.BACKUP).stream()
                 .filter(member -> member.priority() == highest)
-                // Without a secret it does not know the other BACKUPs.
+                // Without a token it does not know the other BACKUPs.
                 .filter(member -> !member.agent().hasNoChannel())
                 .toList();
     }

@@ -26,7 +26,6 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
-import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.Question;
@@ -58,8 +57,6 @@ public record SwarmReport(
         @Nullable Instant since,
         @Nullable Instant observedAt,
         HealMode policy,
-        HealMode configuredPolicy,
-        @Nullable Instant policySetAt,
         boolean master,
         String plan,
         String reason,
@@ -221,7 +218,6 @@ public record SwarmReport(
         Optional<SwarmSnapshot> seen = Optional.ofNullable(world.engine().snapshot());
         boolean heals = world.engine().is(SwarmState.NO_LEADER) && plan.reason() != Reason.NOT_MASTER;
         Diagnosis sick = Diagnosis.of(world);
-        Moment policySet = world.settings().policySet();
         Map<Reason, Long> refusals = healing.refusals();
         return new SwarmReport(
                 true,
@@ -231,8 +227,6 @@ public record SwarmReport(
                 poll == null ? null : poll.since().wall(),
                 poll == null ? null : poll.seen().wall(),
                 world.settings().heal().mode(),
-                world.settings().configuredPolicy(),
-                policySet == null ? null : policySet.wall(),
                 world.role().isMaster(),
                 plan.kind(),
                 plan.reasonLabel(),

@@ -53,6 +53,7 @@ public final class Trackers implements AutoCloseable {
 
     private Map<TrackerId, Probe> configured = Map.of();
     private Map<String, Following.Fitness> fitness = Map.of();
+    private boolean maintenance;
     private boolean closed;
 
     /** Identifies a tracker independently of its settings. */
@@ -83,6 +84,12 @@ public final class Trackers implements AutoCloseable {
     /** Records how well this host would serve at each instance's addresses, compared with the other hosts. */
     public synchronized void follow(Map<String, Following.Fitness> byInstance) {
         fitness = Map.copyOf(byInstance);
+        publish();
+    }
+
+    /** Adds a fault to every instance, or removes it. */
+    public synchronized void setMaintenance(boolean on) {
+        maintenance = on;
         publish();
     }
 
@@ -198,6 +205,9 @@ public final class Trackers implements AutoCloseable {
 
     private EffectivePriority effective(InstanceConfig instance) {
         List<TrackerState> states = new ArrayList<>();
+        if (maintenance) {
+            states.add(new TrackerState("maintenance", 0, false, false));
+        }
         boolean complete = true;
         boolean inDoubt = fitness.getOrDefault(instance.name(), Following.Fitness.FIT) != Following.Fitness.FIT;
         outdone(instance)

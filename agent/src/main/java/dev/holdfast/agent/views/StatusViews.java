@@ -14,6 +14,7 @@ import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -107,7 +108,22 @@ public final class StatusViews implements StatusPageFeed.Source {
     }
 
     private List<ClusterReport.Agent> ask(AgentStatus status) {
-        return collector.gather(status.instances().size(), hosts(status));
+        return collector.gather(status.instances().size(), hosts(status)).stream()
+                .map(this::withMaintenance)
+                .toList();
+    }
+
+    private ClusterReport.Agent withMaintenance(ClusterReport.Agent agent) {
+        boolean expected = agent.status() == null
+                && members.get().entry(agent.node()).filter(Member::maintenance).isPresent();
+        return expected
+                ? ClusterReport.Agent.silent(
+                        agent.address(),
+                        agent.node(),
+                        agent.error(),
+                        ClusterReport.Silence.MAINTENANCE,
+                        agent.answeredAt())
+                : agent;
     }
 
     /** The known agents, and the hosts that only the priorities name and that nobody has forgotten. */

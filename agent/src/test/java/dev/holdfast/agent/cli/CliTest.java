@@ -258,8 +258,11 @@ class CliTest {
                 "status --all",
                 "heal status",
                 "heal status --json",
-                "heal observe",
-                "heal guarded",
+                "set policy observe",
+                "set alerts.url off",
+                "get",
+                "maintenance on",
+                "maintenance off",
                 "heal now",
                 "heal now --yes"
             })
@@ -286,5 +289,24 @@ class CliTest {
 
     private Path write(String name, String text) throws IOException {
         return Files.writeString(folder.resolve(name), text);
+    }
+
+    @Test
+    void helpListsEveryCommandOnceWithTheEverydayOnesFirst() {
+        assertThat(run("help")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .containsPattern("Every day:\n  status ")
+                .containsSubsequence("Every day:", "Set-up:");
+        new Cli((_, _, _) -> {}, new PrintWriter(out), new PrintWriter(err))
+                .root()
+                .subcommands()
+                .keySet()
+                .forEach(name -> assertThat(out.toString()).containsOnlyOnce("\n  " + name + " "));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"alerts.command", "swarm.heal.restart-engine", "hold"})
+    void onlyTheSharedKeysCanBeSet(String key) {
+        assertThat(run("set", key, "/bin/true")).isEqualTo(ExitCode.USAGE);
     }
 }

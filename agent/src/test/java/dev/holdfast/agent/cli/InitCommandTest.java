@@ -19,6 +19,8 @@ import java.util.Optional;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /** Somebody who has keepalived is asked whether to go on with its configuration. */
@@ -66,6 +68,18 @@ class InitCommandTest {
 
     @TempDir
     private Path folder;
+
+    @ParameterizedTest
+    @CsvSource({"'', true, true, true", "no, true, true, false", "yes, false, true, false", "yes, true, false, false"})
+    void startsTheServiceOnlyAfterAYes(String answer, boolean mayAsk, boolean usualFile, boolean starts)
+            throws Exception {
+        List<String> calls = new ArrayList<>();
+        new ServiceStart(new Output(new PrintWriter(out), new PrintWriter(err), new Typist(answer)), calls::add)
+                .offer(usualFile ? ConfigFileOptions.DEFAULT : folder, mayAsk);
+
+        assertThat(calls.contains("restart holdfast")).isEqualTo(starts);
+        assertThat(out.toString()).contains(starts ? "Holdfast runs" : "To start Holdfast");
+    }
 
     @Test
     void aKeepalivedConfIsTakenOver() throws Exception {

@@ -51,7 +51,7 @@ class OperatorTest {
                "waitingUntil": "2020-01-01T00:02:00Z"}]}""";
     private static final String SWARM = """
             {"enabled": true, "state": "NO_LEADER", "detail": "it says", "since": "2020-01-01T00:00:00Z", "master": true,
-             "policy": "observe", "configuredPolicy": "guarded", "policySetAt": "2020-01-01T00:00:01.5Z",
+             "policy": "observe",
              "plan": "would-force", "reason": "quorum-lost", "explanation": "new cluster", "attempts": 1,
              "lastForce": {"at": "2020-01-01T00:00:00Z", "result": "failure"},
              "diagnosis": {"reason": "engine-stuck", "text": "it is stuck", "steps": ["systemctl restart docker"]},
@@ -83,13 +83,6 @@ class OperatorTest {
                 Map.of(
                         "heal-preview", _ -> answer("heal-preview", preview),
                         "heal-now", _ -> answer("heal-now", outcome),
-                        "heal-policy",
-                                request -> answer(
-                                        "heal-policy "
-                                                + Reports.parse(request)
-                                                        .path("policy")
-                                                        .asText(),
-                                        SWARM),
                         "heal",
                                 _ -> answer(
                                         "heal",
@@ -201,7 +194,7 @@ class OperatorTest {
                 .contains(
                         "Swarm: NO_LEADER for ",
                         "This host: MASTER\n",
-                        "Policy: observe (set by an operator at 2020-01-01T00:00:01Z; configured: guarded)\n",
+                        "Policy: observe\n",
                         "Now: would force [quorum-lost]: new cluster\n",
                         "Next: nothing, because the policy is observe",
                         "Problem on this host [engine-stuck]: it is stuck. To fix it, in this order:\n  systemctl restart docker\n",
@@ -209,10 +202,6 @@ class OperatorTest {
                         "Refused since the start: witness-silent 2\n",
                         "Maintenance tasks:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n",
                         "  2020-01-01T00:00:00Z wait [hold]: d\n");
-        assertThat(run(Terminal.NONE, "heal", "observe")).isEqualTo(ExitCode.DONE);
-        assertThat(asked).contains("heal-policy observe");
-        assertThat(out.toString())
-                .endsWith("\npolicy: observe (set by an operator at 2020-01-01T00:00:01Z; configured: guarded)\n");
     }
 
     @Test
@@ -315,7 +304,7 @@ class OperatorTest {
     void theCompletionIsAScriptThatBashUnderstandsAndThatKnowsTheCommands() throws Exception {
         Cli cli = new Cli((_, _, _) -> {}, new PrintWriter(out), new PrintWriter(err));
         assertThat(cli.run("completion", "bash")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).contains("complete -F", "handover", "observe");
+        assertThat(out.toString()).contains("complete -F", "handover", "maintenance");
         Path script = Files.writeString(folder.resolve("completion"), out.toString());
         Process bash = new ProcessBuilder(
                         "bash",

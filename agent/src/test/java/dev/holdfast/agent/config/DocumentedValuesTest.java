@@ -121,13 +121,25 @@ class DocumentedValuesTest {
                 String context = row.section().endsWith("authentication")
                         ? line(row.section(), "keys.1.secret = " + "k".repeat(32))
                         : "";
-                assertThat(load(context + line(row.section(), row.key() + " = " + value.group(1)))
-                                .config())
+                assertThat(values(context + line(row.section(), row.key() + " = " + value.group(1))))
                         .as(row.path())
-                        .isEqualTo(load(context + line(row.section(), "")).config());
+                        .isEqualTo(values(context + line(row.section(), "")));
             }
         }
         assertThat(tried).isGreaterThan(70);
+    }
+
+    /** Leaves out which keys were written: even a written default overrides the cluster's setting. */
+    private List<Object> values(String keys) throws ConfigException {
+        HoldfastConfig config = load(keys).config();
+        return List.of(
+                config.node(),
+                config.log(),
+                config.http(),
+                config.vrrp(),
+                config.swarm(),
+                config.peers(),
+                config.alerts());
     }
 
     @Test

@@ -21,6 +21,7 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -189,8 +190,16 @@ class HoconLoaderTest {
         HttpConfig http =
                 new HttpConfig(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), List.of(), false);
         assertThat(loaded.config())
-                .isEqualTo(
-                        new HoldfastConfig("cube01", LogSetup.Format.TEXT, http, vrrp, swarm, peers, AlertsConfig.OFF));
+                .isEqualTo(new HoldfastConfig(
+                        "cube01",
+                        LogSetup.Format.TEXT,
+                        http,
+                        vrrp,
+                        swarm,
+                        peers,
+                        AlertsConfig.OFF,
+                        new LocalSettings(
+                                Set.of(SettingKey.POLICY, SettingKey.WITNESSES), Optional.empty(), Optional.empty())));
         assertThat(loaded.warnings()).isEmpty();
         assertThat(loaded.positions().of("holdfast.vrrp.instances.VI_1.priority"))
                 .isEqualTo(new Position(file.toString(), 13));

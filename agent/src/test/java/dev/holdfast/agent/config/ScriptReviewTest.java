@@ -9,7 +9,6 @@ import dev.holdfast.agent.script.ScriptRunner;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.text.ShellWords;
-import dev.holdfast.swarm.core.config.HealMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -206,12 +205,13 @@ class ScriptReviewTest {
 
     @ParameterizedTest
     @CsvSource({
-        "node = a, GUARDED, false", "node = a, OBSERVE, false", "swarm.heal.policy = observe, OBSERVE, true",
-        "swarm.heal.policy = observe, GUARDED, false", "swarm.enabled = false, GUARDED, true",
-                "vrrp.scripts-may-force = true, GUARDED, true"
+        "node = a, false",
+        "swarm.heal.policy = observe, true",
+        "swarm.enabled = false, true",
+        "vrrp.scripts-may-force = true, true"
     })
-    void whenItRuns(String setting, HealMode active, boolean runs) throws Exception {
-        boolean mayForce = load(setting).config().scriptsMayForce(active);
+    void whenItRuns(String setting, boolean runs) throws Exception {
+        boolean mayForce = load(setting).config().scriptsMayForce();
         List<ScriptResult> results = new ArrayList<>();
 
         ScriptRunner.run(

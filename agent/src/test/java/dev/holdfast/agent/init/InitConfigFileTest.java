@@ -234,7 +234,6 @@ class InitConfigFileTest {
         assertThat(spec.virtualRouterId()).isEqualTo(7);
         // Whatever this host is called.
         assertThat(spec.priority()).isEqualTo(89);
-        assertThat(joins.holdsPassword()).isEqualTo(!password.isEmpty());
     }
 
     /** keepalived sends unicast over IPv6 like this. */

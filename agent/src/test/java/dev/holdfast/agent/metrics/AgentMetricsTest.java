@@ -9,6 +9,7 @@ import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.AlertStatus;
 import dev.holdfast.agent.status.HostReport;
+import dev.holdfast.agent.status.MaintenanceStatus;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.status.ReportCodec;
 import dev.holdfast.agent.status.Reports;
@@ -85,7 +86,7 @@ class AgentMetricsTest {
                         "holdfast_peers_configured 3.0",
                         "holdfast_peers_connected 1.0",
                         "holdfast_peers_requests_total{result=\"answered\",type=\"report\"} 7.0",
-                        "holdfast_peers_refused_total{reason=\"wrong-secret\"} 8.0",
+                        "holdfast_peers_refused_total{reason=\"wrong-token\"} 8.0",
                         "holdfast_peers_refused_total{reason=\"not-tls\"} 0.0",
                         "holdfast_swarm_managers_reachable 0.0",
                         "holdfast_swarm_heal_plan{plan=\"refuse\",reason=\"engine-down\"} 1.0",
@@ -191,6 +192,8 @@ class AgentMetricsTest {
                         new ApiReply.Ok<>(new Workload(List.of(), List.of(), true))))),
                 some.peers(),
                 some.alerts(),
+                some.settings(),
+                some.maintenance(),
                 some.process(),
                 List.of());
     }
@@ -242,9 +245,11 @@ class AgentMetricsTest {
                                 new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, 1L, true, "", ""),
                                 new PeersStatus.Peer("", "10.0.0.3:9652", true, false, null, false, "", "")),
                         Map.of("report", Map.of("answered", 7L)),
-                        Map.of(PeerRefusal.WRONG_SECRET.label(), 8L),
+                        Map.of(PeerRefusal.WRONG_TOKEN.label(), 8L),
                         false),
                 AlertStatus.OFF,
+                List.of(),
+                MaintenanceStatus.NONE,
                 new AgentStatus.ProcessCounters(1, 2, 3, 4, true, Map.of(HttpRefusal.SLOW_READER, 6L), List.of()),
                 List.of());
     }

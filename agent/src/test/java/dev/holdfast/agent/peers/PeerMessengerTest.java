@@ -27,12 +27,14 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -115,6 +117,11 @@ class PeerMessengerTest {
         @Override
         public Set<InetAddress> masters() {
             return Set.of();
+        }
+
+        @Override
+        public Optional<URI> initialAlertUrl() {
+            return Optional.empty();
         }
 
         @Override
@@ -218,7 +225,7 @@ class PeerMessengerTest {
         awaitHeard(links.get(0), "b", "c");
         apply(2, OTHER);
         await().atMost(SOON)
-                .until(() -> links.get(0).status().refused().get(PeerRefusal.WRONG_SECRET.label()) > 0
+                .until(() -> links.get(0).status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
                         && links.get(0).status().connected() == 1);
         assertThat(links.get(0).status().toString()).doesNotContain("secret that", "another secret,");
         assertThat(links.get(0).configured()).isEqualTo(3);

@@ -335,4 +335,21 @@ class ClusterFindingsTest {
                 .contains("\n  also: 2 says: the Swarm's leader does not hear Docker on 1 [node-down]\n")
                 .doesNotContain("is down");
     }
+
+    @Test
+    void maintenanceHidesNoOutageOfAServiceAddress() throws Exception {
+        ObjectNode all = cluster("a MASTER 51 100 60, b FAULT 51 90 60");
+        all.withObject("/agents/1/status").put("maintenance", true);
+        assertThat(Reports.cluster(all, NOW).problems()).isEmpty();
+
+        all.withArray("/agents/0/status/serviceAddresses")
+                .addObject()
+                .put("address", "10.0.0.53")
+                .putArray("ready")
+                .add("b");
+        assertThat(Reports.cluster(all, NOW).problems())
+                .singleElement()
+                .asString()
+                .contains("no host holds 10.0.0.53", "maintenance off");
+    }
 }

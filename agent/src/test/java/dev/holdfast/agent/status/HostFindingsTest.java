@@ -47,6 +47,8 @@ class HostFindingsTest {
                 swarm,
                 PeersStatus.OFF,
                 AlertStatus.OFF,
+                List.of(),
+                MaintenanceStatus.NONE,
                 new AgentStatus.ProcessCounters(0, 0, 0, 0, httpOpen, Map.of(), List.of()),
                 List.of());
     }

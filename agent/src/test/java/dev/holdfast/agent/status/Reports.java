@@ -62,8 +62,7 @@ public final class Reports {
     }
 
     public static JsonNode swarm(JsonNode swarm) {
-        return fill(
-                swarm, "{'policy': 'guarded', 'configuredPolicy': 'guarded', 'plan': 'nothing-to-do', 'lineage': {}}");
+        return fill(swarm, "{'policy': 'guarded', 'plan': 'nothing-to-do', 'lineage': {}}");
     }
 
     public static ClusterReport cluster(JsonNode all, Instant now) {

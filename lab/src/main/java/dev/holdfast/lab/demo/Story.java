@@ -175,7 +175,7 @@ final class Story {
             timeline.event("on " + name(host) + ": " + style.bold(command));
         }
         timeline.note(
-                "They share one secret now. The demo adds faster adverts, preemption, shorter waits and an HTTP check.");
+                "They share one token now. The demo adds faster adverts, preemption, shorter waits and an HTTP check.");
         lab.awaitSoleHolder(hosts.getFirst(), VIP, SOON);
         timeline.event(name(hosts.getFirst()) + " has the highest priority: it is " + style.good("MASTER")
                 + " and holds the virtual IP " + style.bold(VIP));

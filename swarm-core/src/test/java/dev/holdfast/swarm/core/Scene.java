@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
@@ -296,5 +297,10 @@ public final class Scene {
 
     public World world() {
         return world;
+    }
+
+    /** Changes only the policy. */
+    public Scene policy(HealMode mode) {
+        return tell(new Observation.Configured(world().settings().swarm().withMode(mode)));
     }
 }

@@ -74,7 +74,7 @@ public interface WitnessProbe {
                             witness,
                             Outcome.ELSEWHERE,
                             answer.detail() + ", but not over the interface of " + swarmAddress.getHostAddress()
-                                    + ", which the Swarm uses: set swarm.heal.witnesses to a host there")
+                                    + ", which the Swarm uses: name a host there with holdfast set witnesses")
                     : answer;
         }
 

@@ -26,7 +26,7 @@ class OrdersAndEpochsTest {
     private final Rig rig = new Rig(new MemoryFiles());
 
     private Rig under(HealMode policy) {
-        rig.loop.tell(new Observation.PolicySet(policy));
+        rig.loop.tell(new Observation.Configured(Rig.config(policy)));
         return rig;
     }
 

@@ -104,7 +104,7 @@ class ReconcilerTest {
         afterTheJournalLine(() -> {
             switch (event) {
                 case "not master" -> rig.master(false);
-                case "observe" -> rig.loop.tell(new Observation.PolicySet(HealMode.OBSERVE));
+                case "observe" -> rig.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
                 case "reload" -> rig.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
                 case "election" -> rig.onProbe = () -> rig.engine = () -> Swarms.electing(2);
                 case "manager answers" -> rig.answering.add(Swarms.endpoint(2));
@@ -198,10 +198,10 @@ class ReconcilerTest {
 
     @Test
     void observeSaysWhatItWouldDoUntilThePolicyChanges() {
-        rig.loop.tell(new Observation.PolicySet(HealMode.OBSERVE));
+        rig.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
         assertThat(rig.loseLeader().run(3600).forced).isEmpty();
         assertThat(rig.plan().kind()).isEqualTo("would-force");
-        rig.loop.tell(new Observation.PolicySet(HealMode.GUARDED));
+        rig.loop.tell(new Observation.Configured(Rig.config(HealMode.GUARDED)));
         assertThat(rig.run(10).forced).hasSize(1);
     }
 

@@ -156,7 +156,8 @@ final class HealerOnHost implements Agent, Peers, HealListener {
 
     @Override
     public void observe(boolean only) {
-        loop.tell(new Observation.PolicySet(only ? HealMode.OBSERVE : setup.mode()));
+        loop.tell(new Observation.Configured(
+                loop.world().settings().swarm().withMode(only ? HealMode.OBSERVE : setup.mode())));
     }
 
     @Override

@@ -60,9 +60,8 @@ public record HealConfig(
                 RejoinMode.AUTO);
     }
 
-    HealConfig withMode(HealMode changed) {
-        return new HealConfig(
-                changed, hold, witnesses, backoffMin, backoffMax, bootGrace, patience, restartEngine, rejoin);
+    HealConfig with(HealMode changed, List<Witness> asked) {
+        return new HealConfig(changed, hold, asked, backoffMin, backoffMax, bootGrace, patience, restartEngine, rejoin);
     }
 
     /** {@return the configured witnesses, or the default gateway} */

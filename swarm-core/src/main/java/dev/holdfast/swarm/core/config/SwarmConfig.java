@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.config;
 
 import java.net.InetAddress;
 import java.net.URI;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,11 @@ public record SwarmConfig(
     }
 
     public SwarmConfig withMode(HealMode changed) {
-        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.withMode(changed), vips);
+        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(changed, heal.witnesses()), vips);
+    }
+
+    public SwarmConfig withWitnesses(List<Witness> changed) {
+        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(heal.mode(), changed), vips);
     }
 
     /** {@return {@code DOCKER_HOST} of an environment, or the default} */

@@ -11,7 +11,7 @@ public enum Code {
     ADDRESS_CONFLICT(Severity.ERROR, Scope.HOST),
     /** The adverts of another host are refused, so that both may hold the address. */
     ADVERTS_REFUSED(Severity.ERROR, Scope.HOST),
-    /** The hosts share a secret, but still accept adverts from anybody. */
+    /** The hosts share a token, but still accept adverts from anybody. */
     ADVERTS_UNSIGNED(Severity.WARNING),
     /** NAT changes the source of another host's adverts, so they are refused. */
     ADVERTS_REWRITTEN(Severity.ERROR, Scope.HOST),
@@ -37,8 +37,8 @@ public enum Code {
     FORCED_BY_OTHERS(Severity.WARNING),
     /** Docker was forced and not restarted since, so it can force again by itself. */
     RESTART_PENDING(Severity.WARNING),
-    /** A Swarm has several managers, and this agent has no secret to talk to their agents. */
-    NO_SECRET(Severity.WARNING),
+    /** A Swarm has several managers, and this agent has no token to talk to their agents. */
+    NO_TOKEN(Severity.WARNING),
     /** The clocks of two hosts differ. */
     CLOCK_SKEW(Severity.WARNING),
     /** The file was changed and is wrong, so the agent runs an older one. */
@@ -57,6 +57,8 @@ public enum Code {
     ALERTS_FAILING(Severity.WARNING, Scope.HOST),
     /** Only some hosts can send messages, so their loss would not be told. */
     ALERTS_MISSING(Severity.WARNING),
+    /** A host's own file gives it another policy, other witnesses or another alert URL than the cluster has. */
+    SETTING_DIFFERS(Severity.WARNING),
     /** The port for metrics and the page can't be opened. */
     HTTP_CLOSED(Severity.WARNING),
     /** The Swarm has no leader. */

@@ -92,7 +92,7 @@ public final class ForceFindings {
             case STATE_NOT_SAVED -> "Make that folder writable, or free some space there.";
             case AUTOLOCK -> "If you can do without the lock: docker swarm update --autolock=false";
             case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ELSEWHERE, WITNESS_SILENT ->
-                "Set swarm.heal.witnesses to a device on the Swarm's network that is always on, such as the router.";
+                "Name a device on the Swarm's network that is always on, such as the router: sudo holdfast set witnesses ADDRESS";
             default -> "Set swarm.advertise-address to a fixed address of this host.";
         };
     }

@@ -149,9 +149,9 @@ public record Gate(List<Check> checks) {
         return action.step() == Action.Step.BEGINS && world.settings().heal().mode() == HealMode.OBSERVE;
     }
 
-    /** {@return whether a user's script may force in this agent's place} An operator who only pauses healing wants no force at all. */
-    public static boolean leavesForceToScripts(HealMode inFile, HealMode active) {
-        return inFile == HealMode.OBSERVE && active == HealMode.OBSERVE;
+    /** {@return whether a user's script may force in this agent's place} */
+    public static boolean leavesForceToScripts(HealMode inFile) {
+        return inFile == HealMode.OBSERVE;
     }
 
     private static boolean isAnnounced(Plan.Act wish, World world) {

@@ -12,15 +12,16 @@ import java.util.regex.Pattern;
  *
  * @param name its agent's name
  * @param generation grows when the host joins or is forgotten; odd while it is a member
- * @param revision grows when the host changes its details
+ * @param revision grows when the host changes its details or its maintenance
  */
-public record Member(String name, long generation, long revision, Details details) {
+public record Member(String name, long generation, long revision, Details details, boolean maintenance) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,253}");
 
     /** The last step only breaks a tie, in the same way on every host. */
     private static final Comparator<Member> AGE = Comparator.comparingLong(Member::generation)
             .thenComparingLong(Member::revision)
-            .thenComparing(member -> member.details().toString());
+            .thenComparing(member -> member.details().toString())
+            .thenComparing(Member::maintenance);
 
     public Member {
         if (!NAME.matcher(name).matches() || generation < 1 || revision < 0) {

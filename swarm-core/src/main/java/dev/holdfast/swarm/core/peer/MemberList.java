@@ -3,8 +3,10 @@ package dev.holdfast.swarm.core.peer;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -14,10 +16,12 @@ import java.util.stream.Stream;
  * @param entries by name, with the forgotten hosts
  * @param signing never goes back
  * @param addresses what labels may name, with the addresses that were taken back
+ * @param settings at most one for each key
  */
-public record MemberList(List<Member> entries, Signing signing, List<AllowedAddress> addresses) {
+public record MemberList(
+        List<Member> entries, Signing signing, List<AllowedAddress> addresses, List<ClusterSetting> settings) {
     /** The list of an agent that knows nobody. */
-    public static final MemberList EMPTY = new MemberList(List.of(), Signing.OFF, List.of());
+    public static final MemberList EMPTY = new MemberList(List.of(), Signing.OFF, List.of(), List.of());
 
     /** The list must fit into one message. Further names are ignored. */
     public static final int MAX_ENTRIES = 128;
@@ -47,6 +51,56 @@ public record MemberList(List<Member> entries, Signing signing, List<AllowedAddr
             }
         }
         addresses = List.copyOf(byAddress.values());
+        SortedMap<SettingKey, ClusterSetting> byKey = new TreeMap<>();
+        settings.forEach(setting -> byKey.merge(setting.key(), setting, BinaryOperator.maxBy(ClusterSetting.AGE)));
+        settings = List.copyOf(byKey.values());
+    }
+
+    /** {@return the cluster's setting, if one was ever made} */
+    public Optional<ClusterSetting> setting(SettingKey key) {
+        return settings.stream().filter(setting -> setting.key() == key).findFirst();
+    }
+
+    /**
+     * {@return the list with a changed setting}
+     *
+     * @param epochMillis lets the later change win, also if its host has missed earlier ones
+     */
+    public MemberList set(SettingKey key, String value, String host, long epochMillis) {
+        long generation = Math.max(
+                epochMillis,
+                setting(key).map(old -> increment(old.generation())).orElse(0L));
+        return merge(new MemberList(
+                List.of(), signing, List.of(), List.of(new ClusterSetting(key, value, generation, host))));
+    }
+
+    /** Saturates, because another host may have sent any number. */
+    private static long increment(long counter) {
+        return counter == Long.MAX_VALUE ? counter : counter + 1;
+    }
+
+    /** {@return a new list with only these members} Addresses and settings stay in use, but their counters start again, so that all can be changed. */
+    public MemberList renewed(Set<String> keep) {
+        return new MemberList(
+                members().stream()
+                        .filter(member -> keep.contains(member.name()))
+                        .map(member -> new Member(member.name(), 1, 0, member.details(), member.maintenance()))
+                        .toList(),
+                signing,
+                allowed().stream()
+                        .map(entry -> new AllowedAddress(entry.address(), entry.routerId(), 1))
+                        .toList(),
+                settings.stream()
+                        .map(old -> new ClusterSetting(old.key(), old.value(), 1, old.setBy()))
+                        .toList());
+    }
+
+    /** {@return the list in which this host is in maintenance, or is not} */
+    public MemberList withMaintenance(String name, boolean on) {
+        return entry(name)
+                .filter(old -> old.maintenance() != on)
+                .map(old -> with(new Member(name, old.generation(), increment(old.revision()), old.details(), on)))
+                .orElse(this);
     }
 
     /** {@return the addresses that labels may name} */
@@ -79,7 +133,8 @@ public record MemberList(List<Member> entries, Signing signing, List<AllowedAddr
                 .mapToLong(AllowedAddress::generation)
                 .findFirst()
                 .orElse(0);
-        return merge(new MemberList(List.of(), signing, List.of(new AllowedAddress(text, routerId, generation + 1))));
+        return merge(new MemberList(
+                List.of(), signing, List.of(new AllowedAddress(text, routerId, increment(generation))), List.of()));
     }
 
     /** {@return the entries that are not forgotten} */
@@ -114,6 +169,8 @@ public record MemberList(List<Member> entries, Signing signing, List<AllowedAddr
                         Stream.concat(entries.stream(), other.entries.stream()).toList(),
                         signing,
                         Stream.concat(addresses.stream(), other.addresses.stream())
+                                .toList(),
+                        Stream.concat(settings.stream(), other.settings.stream())
                                 .toList())
                 .atLeast(other.signing);
     }
@@ -131,9 +188,9 @@ public record MemberList(List<Member> entries, Signing signing, List<AllowedAddr
 
     private MemberList admit(String name, Member.Details details) {
         long generation = entry(name)
-                .map(old -> old.generation() + (old.present() ? 2 : 1))
+                .map(old -> increment(old.present() ? increment(old.generation()) : old.generation()))
                 .orElse(1L);
-        return with(new Member(name, generation, 0, details));
+        return with(new Member(name, generation, 0, details, false));
     }
 
     /** {@return the list with what a running agent says about itself} A forgotten host that runs is a member again. */
@@ -147,24 +204,24 @@ public record MemberList(List<Member> entries, Signing signing, List<AllowedAddr
         }
         return old.details().equals(details)
                 ? this
-                : with(new Member(name, old.generation(), old.revision() + 1, details));
+                : with(new Member(name, old.generation(), increment(old.revision()), details, old.maintenance()));
     }
 
     /** {@return the list without this member} */
     public MemberList forget(String name) {
         return entry(name)
                 .filter(Member::present)
-                .map(old -> with(new Member(name, old.generation() + 1, 0, old.details())))
+                .map(old -> with(new Member(name, increment(old.generation()), 0, old.details(), false)))
                 .orElse(this);
     }
 
     private MemberList with(Member entry) {
-        return merge(new MemberList(List.of(entry), signing, List.of()));
+        return merge(new MemberList(List.of(entry), signing, List.of(), List.of()));
     }
 
     /** {@return the list at this step of signing, unless it is further} */
     public MemberList atLeast(Signing step) {
-        return step.compareTo(signing) > 0 ? new MemberList(entries, step, addresses) : this;
+        return step.compareTo(signing) > 0 ? new MemberList(entries, step, addresses, settings) : this;
     }
 
     /** {@return the list that requires signed adverts, once all members send them} */

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The reply to a {@link PeerRequest}. */
@@ -105,7 +106,7 @@ public sealed interface PeerReply {
     }
 
     /** The peer's member list, after it has merged the caller's. */
-    record Members(MemberList theirs) implements PeerReply {}
+    record Members(MemberList theirs, Set<String> tokenIds) implements PeerReply {}
 
     /**
      * What a new host needs to know.

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What one agent asks of another. */
@@ -68,8 +69,12 @@ public sealed interface PeerRequest {
     /** Exchanges notes for the history: answered with {@link PeerReply.Notes}. */
     record Notes(PeerReply.Document letter) implements PeerRequest {}
 
-    /** Exchanges the member lists: answered with {@link PeerReply.Members}. */
-    record Members(MemberList mine) implements PeerRequest {}
+    /**
+     * Exchanges the member lists: answered with {@link PeerReply.Members}.
+     *
+     * @param tokenIds identify the tokens whose holders could have written to the list
+     */
+    record Members(MemberList mine, Set<String> tokenIds) implements PeerRequest {}
 
     /** Asks what a new host needs to know: answered with {@link PeerReply.Settings}. */
     record Settings() implements PeerRequest {}

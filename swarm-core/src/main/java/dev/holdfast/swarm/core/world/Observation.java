@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.Serving;
@@ -35,9 +34,6 @@ public sealed interface Observation {
 
     /** The configuration was reloaded. */
     record Configured(SwarmConfig swarm) implements Observation {}
-
-    /** An operator has set the policy. */
-    record PolicySet(HealMode policy) implements Observation {}
 
     /** This host has become MASTER of its first address, or has lost its last one. */
     record Mastership(boolean master) implements Observation {}

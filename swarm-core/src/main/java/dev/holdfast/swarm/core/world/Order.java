@@ -14,7 +14,7 @@ public enum Order {
     Order after(Observation seen) {
         return switch (seen) {
             case Observation.Ordered(Order next) -> next == HEAL && this != LOOK ? this : next;
-            case Observation.PolicySet _, Observation.Configured _ -> NONE;
+            case Observation.Configured _ -> NONE;
             case Observation.Recorded(History.Entry entry)
             when this == HEAL && entry.result() != Result.RUNNING && entry.act().reason() == Reason.ORDERED -> NONE;
             default -> this;

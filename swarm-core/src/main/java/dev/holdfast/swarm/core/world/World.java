@@ -56,7 +56,7 @@ public record World(
         Moment time = seen instanceof Observation.Tick tick ? tick.now() : now;
         World next = new World(
                 time,
-                settings.after(seen, time),
+                settings.after(seen),
                 role.after(seen, time),
                 seen instanceof Observation.Tick tick ? tick.hosts() : hosts,
                 answers.after(seen),

@@ -17,7 +17,6 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import java.util.List;
 import java.util.Map;
@@ -248,7 +247,7 @@ class DataCheckTest {
 
     @Test
     void whoObservesPinsNothing() {
-        shop.runsOn("m1").look().scene.tell(new Observation.PolicySet(HealMode.OBSERVE));
+        shop.runsOn("m1").look().scene.policy(HealMode.OBSERVE);
         Plan.Act forAnotherHost = new Plan.Act(RESTART.call(), Reason.OVERLAY_SPLIT, "");
         assertThat(admit(forAnotherHost)).isEqualTo(new Plan.Would(forAnotherHost));
     }

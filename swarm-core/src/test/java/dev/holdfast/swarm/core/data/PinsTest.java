@@ -56,7 +56,7 @@ class PinsTest {
     @ParameterizedTest
     @CsvSource({"SUCCESS, pin db on host3", "UNKNOWN, pin db on host3", "FAILURE, pin db on host3", "CANCELLED, ''"})
     void aForceIsFollowedByPinsAlsoAfterACrashAndUnderObserve(Result result, String plan) {
-        shop.lose("").force(result).scene.restart().tell(new Observation.PolicySet(HealMode.OBSERVE));
+        shop.lose("").force(result).scene.restart().policy(HealMode.OBSERVE);
         assertThat(shop.look().plan(Rules.PIN)).isEqualTo(plan);
     }
 

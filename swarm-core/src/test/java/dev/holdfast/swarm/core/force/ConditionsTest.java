@@ -170,20 +170,6 @@ class ConditionsTest {
                     s.a.policy(HealMode.GUARDED);
                     s.heals(1, 1);
                 }),
-                new Story("an operator's policy outlasts a reload", 2, s -> {
-                    s.a.policy(HealMode.OBSERVE);
-                    s.a.configure(null, HealConfig.defaults());
-                    s.lose(2).expect(60, "would-force quorum-lost");
-                    s.a.configure(
-                            null,
-                            s.a.world()
-                                    .settings()
-                                    .swarm()
-                                    .withMode(HealMode.OBSERVE)
-                                    .heal());
-                    s.a.configure(null, HealConfig.defaults());
-                    s.heals(1, 1);
-                }),
                 new Story("observe has the same conditions", 2, s -> {
                     s.a.policy(HealMode.OBSERVE);
                     s.lose().expect(40, "refuse quorum-still-possible");

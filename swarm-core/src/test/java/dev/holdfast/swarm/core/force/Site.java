@@ -131,7 +131,7 @@ final class Site {
         }
 
         void policy(HealMode policy) {
-            scene.tell(new Observation.PolicySet(policy));
+            scene.policy(policy);
         }
 
         void master(boolean master) {

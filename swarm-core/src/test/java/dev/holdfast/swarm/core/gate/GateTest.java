@@ -218,7 +218,7 @@ class GateTest {
                         Check.OBSERVE,
                         REMOVE,
                         "would-remove overlay-split",
-                        scene -> scene.tell(new Observation.PolicySet(HealMode.OBSERVE))),
+                        scene -> scene.policy(HealMode.OBSERVE)),
                 new Row(
                         "no token",
                         Check.CONSENT,

@@ -188,7 +188,7 @@ final class ForcedHost {
     }
 
     ForcedHost observe() {
-        scene.tell(new Observation.PolicySet(HealMode.OBSERVE));
+        scene.policy(HealMode.OBSERVE);
         return this;
     }
 

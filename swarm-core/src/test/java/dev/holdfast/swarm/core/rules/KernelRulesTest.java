@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import java.util.Map;
 import java.util.Set;
@@ -31,7 +30,7 @@ class KernelRulesTest {
             """)
     void onlyAnEnginesLinkThatStaysIsRemoved(String name, int lifetime, HealMode policy, int tries) {
         host.result = Result.FAILURE;
-        host.scene.tell(new Observation.PolicySet(policy));
+        host.scene.policy(policy);
         for (int second = 0; second < 39; second++) {
             host.scene
                     .fact(new Question.LinksDown(), Map.of(second / lifetime, name))
@@ -55,7 +54,7 @@ class KernelRulesTest {
     void onlyAStalledConnectionToAManagerThatAnswersIsReset(
             boolean stalled, boolean answers, HealMode policy, int seconds, int resets) {
         host.scene
-                .tell(new Observation.PolicySet(policy))
+                .policy(policy)
                 .engine(SwarmState.ELECTING)
                 .fact(new Question.Stalled(), stalled ? Set.of(SECOND) : Set.of())
                 .fact(new Question.Connect(SECOND), answers);

@@ -84,7 +84,7 @@ class OldEntriesTest {
             """)
     void ofThreeTheFormerEntryLeavesRaftFirstWhoeverDemotesIt(
             RejoinMode rejoin, HealMode policy, String answer, String plan) {
-        Scene scene = scene("L1 M2 g3").rejoin(rejoin).tell(new Observation.PolicySet(policy));
+        Scene scene = scene("L1 M2 g3").rejoin(rejoin).policy(policy);
         assertThat(ask(scene, "a3", ASKS)).isEqualTo(answer);
         assertThat(plan(scene)).isEqualTo(plan);
         scene.leader(Nodes.of("L1 M2 w3")).restart().pass(20);

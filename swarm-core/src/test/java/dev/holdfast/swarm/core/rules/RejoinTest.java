@@ -295,7 +295,7 @@ class RejoinTest {
     void aHostThatWouldNotLeaveAsksForNoTokenAndSoCausesNoDemotion(Reason reason) {
         given(SwarmState.WORKER, Kind.LIMBO, 0, 0);
         switch (reason) {
-            case LIMBO -> scene.tell(new Observation.PolicySet(HealMode.OBSERVE));
+            case LIMBO -> scene.policy(HealMode.OBSERVE);
             case REJOIN_OFF -> scene.rejoin(RejoinMode.OFF);
             case LIMIT_REACHED -> {
                 for (int i = 0; i < 3; i++) {
@@ -358,7 +358,7 @@ class RejoinTest {
         given(SwarmState.WORKER, Kind.LIMBO, 0, 0);
         scene.pass(120).fact(new Question.Report("a2"), Optional.empty());
         does("leave limbo", Result.RUNNING);
-        scene.tell(new Observation.PolicySet(HealMode.OBSERVE));
+        scene.policy(HealMode.OBSERVE);
         assertThat(after(0)).isEqualTo("would-leave limbo");
         scene.tell(new Observation.Recorded(scene.world()
                 .history()
@@ -380,7 +380,7 @@ class RejoinTest {
                                 new Attachment("gone", "web", List.of()),
                                 new Attachment("proxy", "web", List.of("front"))))));
         leaves(result);
-        scene.tell(new Observation.PolicySet(HealMode.OBSERVE)).restart();
+        scene.policy(HealMode.OBSERVE).restart();
         assertThat(((Call.Join) does("join rejoining", result)).addresses().dataPath())
                 .isEqualTo("10.9.0.1");
         engine(SwarmState.ELECTING, "m9");

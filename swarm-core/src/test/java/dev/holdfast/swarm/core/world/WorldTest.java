@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.time.Moment;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,15 +59,6 @@ class WorldTest {
                 .engine(state)
                 .world();
         assertThat(world.engine().poll().heldFor(Duration.ofSeconds(gap))).isEqualTo(held);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"GUARDED, OBSERVE", "OBSERVE, GUARDED"})
-    void anOperatorsPolicyStaysUntilTheOneInTheFileChanges(HealMode inFile, HealMode expected) {
-        Scene scene = new Scene().tell(new Observation.PolicySet(HealMode.OBSERVE));
-        scene.tell(new Observation.Configured(scene.world().settings().swarm().withMode(inFile)));
-        scene.tell(new Observation.Configured(scene.world().settings().swarm().withMode(HealMode.GUARDED)));
-        assertThat(scene.world().settings().heal().mode()).isEqualTo(expected);
     }
 
     @Test

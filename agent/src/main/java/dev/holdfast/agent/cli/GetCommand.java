@@ -1,0 +1,54 @@
+package dev.holdfast.agent.cli;
+
+import dev.holdfast.agent.config.EffectiveSettings;
+import dev.holdfast.agent.control.ControlClient;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.status.SettingStatus;
+import dev.holdfast.agent.text.Layout;
+import dev.holdfast.swarm.core.peer.SettingKey;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
+
+/** {@code holdfast get}: shows the shared settings as this host uses them. */
+record GetCommand(Output output) implements Subcommand {
+    @Override
+    public CommandSpec spec() {
+        return CommonOptions.command("get", "Shows the policy, the witnesses and the alert URL in use.")
+                .addPositional(
+                        CommonOptions.argument("KEY", "0..1", "prints only this value, and the alert URL in full"))
+                .addOption(CommonOptions.runDir());
+    }
+
+    @Override
+    public ExitCode run(ParseResult parsed) throws ControlException {
+        Optional<SettingKey> only =
+                parsed.hasMatchedPositional(0) ? Optional.of(SetCommand.key(parsed)) : Optional.empty();
+        Stream<SettingStatus> settings =
+                Stream.of(new ControlClient(CommonOptions.runDir(parsed)).ask("get", SettingStatus[].class));
+        if (only.isPresent()) {
+            settings.filter(setting -> setting.key() == only.get())
+                    .forEach(setting -> output.text(setting.value() + "\n"));
+        } else {
+            output.text(Layout.table(List.of("KEY", "VALUE", "FROM"), settings.map(GetCommand::row)));
+        }
+        return ExitCode.DONE;
+    }
+
+    /** People paste this table into bug reports, so it has only the host of the alert URL. */
+    private static List<String> row(SettingStatus setting) {
+        String value = setting.value();
+        if (setting.key() == SettingKey.ALERTS) {
+            value = EffectiveSettings.alertUrl(value)
+                    .map(url -> url.getScheme() + "://" + url.getHost() + "/...")
+                    .orElse(value);
+        }
+        String source = setting.inFile() ? "this host's file" : "the cluster";
+        return List.of(
+                setting.key().label(),
+                value,
+                setting.overridesCluster() ? source + "; the cluster's value differs" : source);
+    }
+}

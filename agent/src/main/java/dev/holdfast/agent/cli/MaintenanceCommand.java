@@ -1,0 +1,38 @@
+package dev.holdfast.agent.cli;
+
+import dev.holdfast.agent.cluster.Maintenance;
+import dev.holdfast.agent.control.ControlClient;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.control.ControlServer;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
+
+/** {@code holdfast maintenance on} and {@code off}. */
+record MaintenanceCommand(Output output, boolean on) implements Subcommand {
+    @Override
+    public CommandSpec spec() {
+        CommandSpec spec = on
+                ? CommonOptions.command(
+                                "on",
+                                "Hands this host's addresses over and silences alarms about it, also across reboots. Its containers keep running.")
+                        .addOption(CommonOptions.flag(
+                                "--force", "gives the addresses up even if no other host takes them"))
+                : CommonOptions.command("off", "Lets this host hold addresses again.");
+        return spec.addOption(CommonOptions.runDir());
+    }
+
+    @Override
+    public ExitCode run(ParseResult parsed) throws ControlException {
+        new ControlClient(CommonOptions.runDir(parsed), HandoverCommand.TIMEOUT)
+                .ask(
+                        "maintenance",
+                        new Maintenance.Request(on, parsed.hasMatchedOption("--force")),
+                        ControlServer.Empty.class);
+        output.out()
+                .println(
+                        on
+                                ? "This host is in maintenance and holds no address. To end that: sudo holdfast maintenance off"
+                                : "This host is back in service.");
+        return ExitCode.DONE;
+    }
+}

@@ -1,0 +1,76 @@
+package dev.holdfast.agent.cli;
+
+import dev.holdfast.agent.cluster.ClusterSettings;
+import dev.holdfast.agent.config.EffectiveSettings;
+import dev.holdfast.agent.control.ControlClient;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.control.ControlServer;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.HostReport;
+import dev.holdfast.swarm.core.peer.SettingKey;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+
+/** {@code holdfast set}: changes a setting on all hosts. */
+record SetCommand(Output output) implements Subcommand {
+    @Override
+    public CommandSpec spec() {
+        return CommonOptions.command("set", "Changes the policy, the witnesses or the alert URL on all hosts.")
+                .addPositional(CommonOptions.argument("KEY", "1", "policy, witnesses or alerts"))
+                .addPositional(CommonOptions.argument(
+                                "VALUE",
+                                "1",
+                                "policy: guarded or observe. witnesses: gateway, ADDRESS or tcp:HOST:PORT, with commas between. alerts: a URL, or off. - reads it from standard input")
+                        .toBuilder()
+                        .index("1")
+                        .build())
+                .addOption(CommonOptions.runDir());
+    }
+
+    @Override
+    public ExitCode run(ParseResult parsed) throws ControlException {
+        SettingKey key = key(parsed);
+        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed));
+        agent.ask("set", new ClusterSettings.Request(key, value(parsed)), ControlServer.Empty.class);
+        output.out().println("Set " + key.label() + " for all hosts.");
+        for (ClusterReport.Agent host :
+                agent.ask("status-all", ClusterReport.class).agents()) {
+            HostReport status = host.status();
+            if (status == null) {
+                output.out().println(host.name() + " does not answer. It catches up when it is back.");
+            } else if (status.settings().stream().anyMatch(setting -> setting.key() == key && setting.inFile())) {
+                output.err()
+                        .println("warning: the file on " + host.name() + " wins there. Remove " + key.path()
+                                + " from it, and reload");
+            }
+        }
+        return ExitCode.DONE;
+    }
+
+    /** {@return the first argument} The name that a setting has in the file works too. */
+    static SettingKey key(ParseResult parsed) {
+        String name = parsed.matchedPositionalValue(0, "");
+        return Stream.of(SettingKey.values())
+                .filter(key -> key.label().equals(name) || (".holdfast." + key.path()).endsWith("." + name))
+                .findFirst()
+                .orElseThrow(() -> new ParameterException(
+                        parsed.commandSpec().commandLine(),
+                        "the key must be policy, witnesses or alerts; all else is set in each host's file"));
+    }
+
+    private static String value(ParseResult parsed) throws ControlException {
+        String value = parsed.matchedPositionalValue(1, "");
+        try {
+            return (value.equals("-")
+                            ? new String(System.in.readNBytes(2 * EffectiveSettings.MAX_LENGTH), StandardCharsets.UTF_8)
+                            : value)
+                    .strip();
+        } catch (IOException e) {
+            throw new ControlException("standard input can't be read: " + e.getMessage());
+        }
+    }
+}

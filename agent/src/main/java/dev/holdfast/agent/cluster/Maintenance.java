@@ -1,0 +1,83 @@
+package dev.holdfast.agent.cluster;
+
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.text.Layout;
+import dev.holdfast.agent.vrrp.VrrpEngineApi;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Takes this host out of service and back. A marker file in the state folder carries the state across a reboot. */
+public final class Maintenance {
+    private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
+    private static final String FILE = "maintenance";
+
+    private final Path stateDir;
+    private final ClusterHost host;
+    private final VrrpEngineApi engine;
+    private final PeerChannelWiring peers;
+    private volatile boolean on;
+
+    /**
+     * The arguments of {@code holdfast maintenance}.
+     *
+     * @param force gives the addresses up even if no other host takes them
+     */
+    public record Request(boolean on, boolean force) {}
+
+    /** Restores the saved state. Call it before the routers start. */
+    public Maintenance(Path stateDir, ClusterHost host, VrrpEngineApi engine, PeerChannelWiring peers) {
+        this.stateDir = stateDir;
+        this.host = host;
+        this.engine = engine;
+        this.peers = peers;
+        if (Files.exists(stateDir.resolve(FILE))) {
+            apply(true);
+        }
+    }
+
+    public boolean isOn() {
+        return on;
+    }
+
+    /** Changes the state, and tells the other hosts before it returns, because a shutdown may follow at once. */
+    public synchronized void set(Request request) throws ControlException {
+        try {
+            if (request.on()) {
+                handOver(request.force());
+                StateFolder.in(stateDir).replace(FILE, new byte[0]);
+            } else {
+                StateFolder.in(stateDir).delete(FILE);
+            }
+        } catch (IOException e) {
+            throw new ControlException("state-not-saved: " + stateDir + ": " + StateFolder.explain(e));
+        }
+        apply(request.on());
+        peers.announceMembers();
+    }
+
+    private void handOver(boolean force) throws ControlException {
+        List<String> kept = engine.handOver(Optional.empty()).join().stream()
+                .filter(result -> result.state() == VrrpState.MASTER)
+                .map(HandOverResult::instance)
+                .toList();
+        if (!kept.isEmpty() && !force) {
+            throw new ControlException("nobody-takes-over: no other host took over " + Layout.and(kept)
+                    + ", so this host stays in service. With --force, clients get no answer there");
+        }
+        peers.announceHandOver();
+    }
+
+    private void apply(boolean wanted) {
+        on = wanted;
+        LOG.info("Maintenance is {}", wanted ? "on" : "off");
+        host.setMaintenance(wanted);
+    }
+}
