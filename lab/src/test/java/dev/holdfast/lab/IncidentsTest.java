@@ -140,9 +140,15 @@ class IncidentsTest {
     void twoDeadDnsContainersAreUrgent(Lab lab) {
         receiveOn(lab.gateway(), lab);
         List<Dockerd> engines = List.of(Dockerd.start(lab.host("a"), lab), Dockerd.start(lab.host("b"), lab));
-        engines.forEach(Examples::composeDnsmasq);
         engines.forEach(engine -> agents.add(joined.add(engine, alertKeys())));
+        awaitHealthy();
+        assertQuiet(Duration.ofSeconds(15));
         agents.getFirst().command("address", "allow", Examples.ADDRESS);
+        Await.holdsFor(
+                "a new address to be no error",
+                Duration.ofSeconds(5),
+                () -> agents.getFirst().tryCommand("status", "--check").ok());
+        engines.forEach(Examples::composeDnsmasq);
         Map<Dockerd, String> containers =
                 engines.stream().collect(Collectors.toMap(engine -> engine, Examples::awaitHealthy));
         awaitHealthy();
@@ -181,7 +187,8 @@ class IncidentsTest {
         }
 
         assertThat(messages).hasSize(1);
-        assertThat(history().lines().filter(line -> line.contains("adverts-refused")))
+        assertThat(agents.getFirst().cluster().path("history").findValuesAsText("kind"))
+                .filteredOn("error"::equals)
                 .hasSizeBetween(1, agents.size());
     }
 
@@ -220,6 +227,7 @@ class IncidentsTest {
     }
 
     private void awaitHealthy() {
+
         // As the documents say, because the file holds the URL.
         agents.getFirst().host().exec("chmod", "600", "holdfast.conf");
         agents.getFirst().command("reload");

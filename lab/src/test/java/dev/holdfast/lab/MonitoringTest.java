@@ -109,6 +109,11 @@ class MonitoringTest {
         lab.awaitSoleHolder(a, Router.VIP, SOON);
         Prometheus prometheus = Prometheus.start(monitor, impatient(Files.readString(RULES)), List.of(a, b));
 
+        Await.untilEqual(
+                "the agents that were scraped",
+                SOON,
+                () -> prometheus.query("holdfast_vrrp_state").size(),
+                2);
         prometheus.awaitOnly(SOON);
         Await.until(
                 "queries over some seconds",

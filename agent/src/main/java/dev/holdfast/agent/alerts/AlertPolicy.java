@@ -35,7 +35,7 @@ final class AlertPolicy {
     /** While delivery fails on all hosts, they take turns of this length. */
     private static final Duration TURN = Duration.ofMinutes(1);
 
-    /** Problems that come and go delay a resolution for this long at most. */
+    /** Problems that come and go delay a message for this long at most. */
     private static final Duration MAX_SETTLING = Duration.ofMinutes(5);
 
     private final String receiver;
@@ -45,9 +45,9 @@ final class AlertPolicy {
     private List<String> lost = List.of();
     private boolean minority;
     private Moment quietUntil;
-    private Moment resolveAfter;
+    private Moment settledAfter;
     private @Nullable Moment newsSince;
-    private @Nullable Moment resolvedSince;
+    private @Nullable Moment changedSince;
 
     /** What this host has sent and still sees. It is not repeated when a host with another view has spoken since. */
     private @Nullable Set<Integer> sent;
@@ -59,30 +59,36 @@ final class AlertPolicy {
         this.receiver = receiver;
         this.started = now;
         this.quietUntil = now.plus(RECONNECT);
-        this.resolveAfter = now.plus(START_GRACE);
+        this.settledAfter = now.plus(START_GRACE);
     }
 
     /** Takes the latest state, and returns the message that this host should send now. */
     Optional<Draft> next(ClusterState cluster, AlertHistory history, Moment now) {
         trackHosts(cluster, now);
         problems.update(cluster, history, now);
-        List<Finding> firing = problems.firing();
+        // While hosts are lost, their warnings and those that only a leader sees are unknown, not resolved.
+        List<Finding> firing = problems.firing().stream()
+                .filter(found -> lost.isEmpty() || OpenProblems.isError(found))
+                .toList();
         Set<Integer> ids = ids(firing);
         if (!ids.equals(sent)) {
             sent = null;
         }
         Set<Integer> told = sent == null ? history.last().problems() : sent;
         List<Finding> present = firing.stream().filter(problems::isPresent).toList();
-        boolean news = !history.notices().isEmpty() || !told.containsAll(ids(present));
-        boolean resolved = !ids.containsAll(told) || (history.unreportedOutage() && lost.isEmpty());
+        // A notice or a new error is sent promptly. Any other change waits until the state has settled.
+        boolean news = !history.notices().isEmpty()
+                || !told.containsAll(
+                        ids(present.stream().filter(OpenProblems::isError).toList()));
+        boolean changed = !ids.equals(told) || (history.unreportedOutage() && lost.isEmpty());
         newsSince = news ? Objects.requireNonNullElse(newsSince, now) : null;
-        resolvedSince = resolved ? Objects.requireNonNullElse(resolvedSince, now) : null;
+        changedSince = changed ? Objects.requireNonNullElse(changedSince, now) : null;
 
         boolean settled = problems.isSettled()
-                && !now.isBefore(resolveAfter)
+                && !now.isBefore(settledAfter)
                 && !(history.recovering() && firing.stream().anyMatch(OpenProblems::isError));
         boolean due = hasLasted(newsSince, GROUP_WAIT, now)
-                || hasLasted(resolvedSince, settled ? GROUP_WAIT : MAX_SETTLING, now);
+                || hasLasted(changedSince, settled ? GROUP_WAIT : MAX_SETTLING, now);
         boolean booting = started.isWithin(START_GRACE, now) && !heard.containsAll(lost);
         if (!due || booting || now.isBefore(quietUntil) || !isSender(cluster, history)) {
             return Optional.empty();
@@ -104,7 +110,7 @@ final class AlertPolicy {
             // This host may have been the one that was away, so what it saw meanwhile counts for nothing.
             problems.clear();
             quietUntil = now.plus(RECONNECT);
-            resolveAfter = now.plus(OpenProblems.RESOLVE);
+            settledAfter = now.plus(OpenProblems.RESOLVE);
         }
         lost = lostNow;
         minority = cluster.isMinority();
@@ -141,7 +147,7 @@ final class AlertPolicy {
 
     /** Returns whether the receiver knows the current state, and that state is not about to change. */
     boolean isIdle() {
-        return newsSince == null && resolvedSince == null && problems.isSettled();
+        return newsSince == null && changedSince == null && problems.isSettled();
     }
 
     /**
@@ -155,7 +161,7 @@ final class AlertPolicy {
     void onDelivered(Draft draft) {
         sent = draft.receipt().problems();
         newsSince = null;
-        resolvedSince = null;
+        changedSince = null;
     }
 
     void onFailure(Moment now) {

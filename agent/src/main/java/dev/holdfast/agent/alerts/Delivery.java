@@ -38,6 +38,9 @@ import javax.net.ssl.SSLException;
 
 /** One attempt to deliver a message. */
 final class Delivery {
+    /** Short, so that a probe which began during a cut does not succeed after it. A slow DNS lookup does not count. */
+    private static final int PROBE_CONNECT_MILLIS = 3_000;
+
     private Delivery() {}
 
     record Slack(String text) {}
@@ -58,8 +61,10 @@ final class Delivery {
         }
         return within(timeout, () -> {
             try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-                socket.connect(new InetSocketAddress(
-                        url.getHost(), url.getPort() < 0 ? url.toURL().getDefaultPort() : url.getPort()));
+                socket.connect(
+                        new InetSocketAddress(
+                                url.getHost(), url.getPort() < 0 ? url.toURL().getDefaultPort() : url.getPort()),
+                        PROBE_CONNECT_MILLIS);
                 return Optional.empty();
             }
         });

@@ -20,7 +20,6 @@ import org.slf4j.LoggerFactory;
 final class Notifier {
     private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(8);
 
     private final Recorder history;
     private final Scheduler.Job job;
@@ -72,7 +71,7 @@ final class Notifier {
         AlertHistory past = history.alertHistory(to.toString());
         AlertPolicy.Draft draft = rules.next(cluster, past, now()).orElse(null);
         idle = rules.isIdle();
-        Optional<Failure> unreachable = rules.needsProbe() ? Delivery.probe(to, PROBE_TIMEOUT) : Optional.empty();
+        Optional<Failure> unreachable = rules.needsProbe() ? Delivery.probe(to, TIMEOUT) : Optional.empty();
         updateFailures(past.lastSentMillis(), unreachable);
         if (unreachable.isPresent()) {
             rules.onFailure(now());

@@ -67,12 +67,14 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
         if (!cutOff.isEmpty()) {
             lines.add(Layout.and(cutOff) + (cutOff.size() == 1 ? " was" : " were") + " cut off from the network.");
         }
-        lines.addAll(list(history.returns().stream().map(Event::text)));
+        lines.addAll(list(history.endings().stream().map(Event::text)));
         lines.addAll(addresses());
-        lines.add(
-                history.clientWait().isPositive()
-                        ? "Clients waited up to " + clientWait() + "."
-                        : "Holdfast saw no outage for clients.");
+        if (history.clientWait().isPositive()) {
+            lines.add("Clients waited up to " + clientWait() + ".");
+        } else if (!history.endings().isEmpty()
+                && history.endings().stream().noneMatch(event -> event.kind() == Event.Kind.ERROR_OVER)) {
+            lines.add("Holdfast saw no outage for clients.");
+        }
         lines.addAll(list(problems.stream().map(found -> "Still open: " + Layout.sentence(found))));
         lines.add(problems.isEmpty() ? NOTHING_TO_DO : toDo(problems.getFirst()));
         return message(
@@ -146,24 +148,18 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
                 .map(until -> Layout.span(now.until(until).toSeconds() + 1));
     }
 
-    /** A remedy of several steps does not belong in a message: it may be wrong by the time that somebody reads it. */
+    /** Uses the general advice for what a host has found: its exact commands may be wrong by the time that somebody reads them. */
     private String toDo(Finding main) {
         Finding cause = cluster.report().problems().stream()
                 .filter(root -> root.withItsEffects().anyMatch(main::equals))
                 .findFirst()
                 .orElse(main);
-        return switch (cause.remedy().size()) {
-            case 0 -> NOTHING_TO_DO;
-            case 1 ->
-                "To do"
-                        + (cause.remote()
-                                        || cause.host().isEmpty()
-                                        || !cluster.lostHosts().isEmpty()
-                                ? ""
-                                : " on " + cause.host())
-                        + ": " + cause.remedy().getFirst();
-            default -> "To do: " + Advice.remedy(cause.code(), cause.host().isEmpty() ? cluster.self() : cause.host());
-        };
+        boolean betweenHosts = cause.host().isEmpty()
+                || cause.effects().stream().anyMatch(effect -> effect.code() == Code.HOST_SILENT);
+        if (betweenHosts && cause.remedy().size() == 1) {
+            return "To do: " + cause.remedy().getFirst();
+        }
+        return "To do: " + Advice.remedy(cause.code(), cause.host().isEmpty() ? cluster.self() : cause.host());
     }
 
     private String title(Finding main) {

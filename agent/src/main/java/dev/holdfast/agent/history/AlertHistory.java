@@ -13,7 +13,7 @@ import java.util.Set;
  * @param last the receipt of the latest message, whichever host sent it
  * @param lastSentMillis when it was sent, on the clock of the event log
  * @param notices the forces and notices that no message has carried yet, oldest first
- * @param returns the returns of lost hosts during the current incident
+ * @param endings the returns of hosts and the ends of errors during the current incident, apart from outages
  * @param cutOffHosts the hosts that are known to have been cut off during that incident
  * @param clientWait the longest time that clients waited during that incident; zero if none was measured
  * @param unreportedOutage whether a failover or a network outage has ended since the latest message
@@ -24,7 +24,7 @@ public record AlertHistory(
         Receipt last,
         long lastSentMillis,
         List<Event> notices,
-        List<Event> returns,
+        List<Event> endings,
         List<String> cutOffHosts,
         Duration clientWait,
         boolean unreportedOutage,
@@ -76,8 +76,9 @@ public record AlertHistory(
                         .limit(Receipt.MAX_IDS)
                         .toList(),
                 incident.stream()
+                        .filter(entry -> entry.clientWait().isZero())
                         .map(Timeline.Entry::event)
-                        .filter(event -> event.kind() == Event.Kind.HOST_BACK)
+                        .filter(event -> event.kind() == Event.Kind.HOST_BACK || event.kind() == Event.Kind.ERROR_OVER)
                         .filter(event -> !cutOff.contains(event.host()))
                         .toList(),
                 cutOff,

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.Findings;
+import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
@@ -17,6 +18,7 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -28,6 +30,10 @@ import java.util.stream.Stream;
 
 /** Finds the problems of this host in its agent's status. Has no side effects. */
 public final class HostFindings {
+    /** The routers of addresses that were allowed before the agent started appear within this time. */
+    private static final Duration AGENT_START = Duration.ofSeconds(10);
+
+    private static final Duration FIRST_DEPLOYMENT = Duration.ofMinutes(10);
 
     private static final Set<RejectReason> OTHER_SECRET =
             EnumSet.of(RejectReason.HMAC_MISSING, RejectReason.HMAC_BAD, RejectReason.HMAC_UNKNOWN_KEY);
@@ -263,8 +269,25 @@ public final class HostFindings {
         };
     }
 
+    /** An address that was allowed minutes ago and has never been served has no clients yet: its service is still being deployed. */
+    private boolean awaitsFirstContainer(Finding found, World world) {
+        return found.code() == Code.ADDRESS_NOT_SERVED
+                && status.serviceRouters().stream()
+                        .filter(vrrp -> vrrp.spec().addresses().stream()
+                                .anyMatch(vip -> vip.address()
+                                        .toInetAddress()
+                                        .getHostAddress()
+                                        .equals(found.subject())))
+                        .anyMatch(vrrp -> vrrp.transitions().getOrDefault(VrrpState.MASTER, 0L) == 0
+                                && vrrp.since()
+                                        .isAfter(world.timers().started().wall().plus(AGENT_START))
+                                && vrrp.since().isAfter(world.now().wall().minus(FIRST_DEPLOYMENT)));
+    }
+
     private void checkSwarm(AgentStatus.Healing healing) {
-        problems.addAll(Findings.of(healing.round(), status.node()));
+        Findings.of(healing.round(), status.node()).stream()
+                .filter(found -> !awaitsFirstContainer(found, healing.round().world()))
+                .forEach(problems::add);
         if (!status.peers().on() && healing.round().world().managers().size() > 1) {
             add(Code.NO_TOKEN, "", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
         }

@@ -2,6 +2,7 @@ package dev.holdfast.agent.alerts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.history.AlertHistory;
 import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.history.SimulatedHistory;
 import dev.holdfast.agent.status.AlertStatus;
@@ -66,6 +67,7 @@ class AlertPolicyTest {
             no container           | 600 address-not-served/dns                               | a error address-not-served; a ok
             a flapping error       | 20 no-master/x, 20, 20 no-master/x, 20, 20 no-master/x   | a error no-master; a ok
             a lasting warning      | 600 data-not-pinned/db@c                                 | a warning data-not-pinned; a ok
+            a warning and a loss   | 200 data-not-pinned/db, 40 off:a data-not-pinned/db, 300 off:a, 300 data-not-pinned/db | a warning data-not-pinned; b error a is down; a ok; a ok
             the sender restarts    | 60 no-master/x, 5 off:a no-master/x, 300 no-master/x     | a error no-master; a ok
             the sender is offline  | 120 offline:a no-master/x                                | b error no-master; b ok
             a retry is current     | 90 offline:a offline:b offline:c no-master/x, 90 offline:a offline:b offline:c docker-down/c, 300 offline:a offline:b docker-down/c | c error docker-down; c ok
@@ -109,6 +111,32 @@ class AlertPolicyTest {
         assertThat(histories.get("a").events())
                 .extracting(Event::kind)
                 .contains(Event.Kind.ADDRESS_MOVED, Event.Kind.ERROR);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            guarded | wait   | hold           | true  | 2 of 3 hosts are down         | Holdfast will repair it in 20 s.
+            guarded | wait   | boot-grace     | true  | 2 of 3 hosts are down         | does not repair it for the next 20 s: why.
+            observe | wait   | hold           | true  | 2 of 3 hosts are down         | because the policy is observe
+            guarded | refuse | witness-silent | false | c is cut off from the network | Check the cable of c
+            """)
+    void saysWhatHoldfastWillDoAboutALostQuorum(
+            String policy, String plan, String reason, boolean witness, String title, String text) {
+        ClusterReport report = Reports.cluster(Reports.parse("""
+                {"agents": [{"address": "this host", "status": {"node": "c", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER",
+                  "policy": "%s", "plan": "%s", "reason": "%s", "explanation": "why", "waitingUntil": "1970-01-01T00:00:19.5Z",
+                  "witnesses": [{"answers": %s}]}}}, {"address": "a", "node": "a"}, {"address": "b", "node": "b"}]}""".formatted(policy, plan, reason, witness)), now.wall());
+        AlertHistory history = new SimulatedHistory("c", () -> now).alertHistory(URL);
+
+        Message message = new Summary(
+                        new ClusterState(report, false),
+                        history,
+                        report.findings().toList(),
+                        now.wall())
+                .message();
+
+        assertThat(message.title()).isEqualTo(title);
+        assertThat(message.text()).contains(text).containsOnlyOnce("To do");
     }
 
     private void play(String script) {

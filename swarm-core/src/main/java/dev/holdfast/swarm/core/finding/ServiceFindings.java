@@ -67,7 +67,7 @@ public final class ServiceFindings {
                         : "docker service ps --no-trunc " + key.subject();
             // The subject may also be a container that belongs to no service.
             case SERVICE_UNREACHED -> "docker ps --all --filter name=" + key.subject();
-            default -> "docker node ls   # on a manager";
+            default -> Advice.remedy(key.code());
         };
     }
 
