@@ -79,6 +79,8 @@ class DoctorTest {
                 .lines()
                 .takeWhile(line -> !line.startsWith("not measured"))
                 .filter(line -> line.startsWith("    ") && !line.contains("holdfast doctor"))
+                // Advice in a sentence is no command, and these hosts have no Docker to start.
+                .filter(line -> !line.endsWith(".") && !line.contains("start docker"))
                 .map(line -> line.strip().replace(" && holdfast reload", ""))
                 .forEach(command -> host.exec("sh", "-c", command));
     }

@@ -102,7 +102,7 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
                 .filter(found -> found.code() != Code.HOST_SILENT)
                 .map(Layout::sentence)));
         List<String> impacts = list(problems.stream().flatMap(found -> Advice.impact(found).stream()));
-        lines.addAll(impacts.isEmpty() ? addresses() : impacts);
+        lines.addAll(impacts.isEmpty() && force().isEmpty() ? addresses() : impacts);
         repair().ifPresent(lines::add);
         lines.add(toDo(main));
     }
@@ -136,11 +136,10 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
                                             .map(time -> "for the next " + time)
                                             .orElse("for now") + ": " + swarm.explanation()));
         }
-        String when = cluster.healer()
-                .flatMap(this::delay)
-                .map(time -> "in " + time)
-                .orElse("as soon as Docker confirms that, usually within a minute");
-        return Optional.of(effect + "If that is safe and needed, Holdfast will repair it " + when + ".");
+        String when =
+                cluster.healer().flatMap(this::delay).map(time -> "in " + time).orElse("in about a minute");
+        return Optional.of(
+                effect + "Holdfast will repair it " + when + ", if services were lost and a repair is safe.");
     }
 
     private Optional<String> delay(SwarmReport swarm) {

@@ -201,9 +201,10 @@ public final class ClusterFindings {
                 .filter(instance -> instance.state() != VrrpState.FAULT)
                 .flatMap(instance -> Stream.ofNullable(instance.master()))
                 .anyMatch(master -> master.address().equals(agent.address()));
-        return advertises
-                ? "it is MASTER, but it runs keepalived or has not joined"
-                : "it is down, Holdfast does not run there";
+        if (advertises) {
+            return "it is MASTER, but it runs keepalived or has not joined";
+        }
+        return "it is down, Holdfast does not run there" + (isMember(agent) ? "" : " or has not joined");
     }
 
     private void checkClock(Agent agent) {

@@ -115,7 +115,7 @@ class AlertPolicyTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            guarded | wait   | hold           | true  | 2 of 3 hosts are down         | Holdfast will repair it in 20 s.
+            guarded | wait   | hold           | true  | 2 of 3 hosts are down         | Holdfast will repair it in 20 s,
             guarded | wait   | boot-grace     | true  | 2 of 3 hosts are down         | does not repair it for the next 20 s: why.
             observe | wait   | hold           | true  | 2 of 3 hosts are down         | because the policy is observe
             guarded | refuse | witness-silent | false | c is cut off from the network | Check the cable of c

@@ -73,6 +73,11 @@ public final class Advice {
                 "Correct the label holdfast.address, and deploy again.";
             case ADDRESS_HIDES_CLIENT -> "Publish its ports with mode: host.";
             case REPAIR_REFUSED, HEALING_BLOCKED -> "Remove that obstacle. Holdfast then goes on by itself.";
+            case NODE_DRAINED -> "Nothing: Holdfast makes the node active again by itself.";
+            case RESTART_PENDING -> "Not urgent: restart Docker on that host once all managers are back.";
+            case ADDRESS_UNUSABLE -> "Remove the address, and allow it again on that host.";
+            case SCRIPT_NOT_RUN -> "Remove the force from that hook: Holdfast repairs the Swarm itself.";
+            case NO_SECRET -> "Create a token on one host, and let the others join.";
             case CHECK_FAILED ->
                 "This is a bug in Holdfast. Please report it, with the output of journalctl -u holdfast.";
             default -> "Correct this on the host that reports it.";

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.World;
@@ -68,6 +69,13 @@ final class EngineFindings {
         }
         if (!world.memory().everInSwarm()) {
             return List.of();
+        }
+        if (Recovery.isUnderWay(world)) {
+            return List.of(new Finding(
+                    Code.SWARM_NO_LEADER,
+                    Finding.SWARM,
+                    "Holdfast restarts Docker on " + host + " to finish its repair of the Swarm",
+                    List.of()));
         }
         boolean master = world.role().isMaster();
         return List.of(new Finding(
