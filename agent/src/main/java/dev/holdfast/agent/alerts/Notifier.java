@@ -27,7 +27,7 @@ final class Notifier {
     private volatile Optional<? extends Receiver> receiver = Optional.empty();
     private volatile boolean idle = true;
     private @Nullable AlertPolicy policy;
-    private long lastSentMillis;
+    private long failedAtMillis;
     private Map<String, String> failing = Map.of();
     private @Nullable Failure probeFailure;
     private long delivered;
@@ -88,8 +88,7 @@ final class Notifier {
     /** A failed delivery is over once another host has got a message through. This host then tries the next one again. */
     private synchronized void updateFailures(long sentMillis, Optional<Failure> unreachable) {
         probeFailure = unreachable.orElse(null);
-        if (sentMillis != lastSentMillis) {
-            lastSentMillis = sentMillis;
+        if (sentMillis > failedAtMillis) {
             failing = Map.of();
         }
     }
@@ -103,6 +102,7 @@ final class Notifier {
                 LOG.info("Message sent by {}: {}", to, message.title());
             } else {
                 failed++;
+                failedAtMillis = history.alertHistory(to.toString()).clockMillis();
             }
             if (receiver.equals(Optional.of(to))) {
                 failing = failure.map(why -> Map.of(to.toString(), why.toString()))
