@@ -77,7 +77,7 @@ public final class Advice {
             case RESTART_PENDING -> "Not urgent: restart Docker on that host once all managers are back.";
             case ADDRESS_UNUSABLE -> "Remove the address, and allow it again on that host.";
             case SCRIPT_NOT_RUN -> "Remove the force from that hook: Holdfast repairs the Swarm itself.";
-            case NO_SECRET -> "Create a token on one host, and let the others join.";
+            case NO_TOKEN -> "Create a token on one host, and let the others join.";
             case CHECK_FAILED ->
                 "This is a bug in Holdfast. Please report it, with the output of journalctl -u holdfast.";
             default -> "Correct this on the host that reports it.";
