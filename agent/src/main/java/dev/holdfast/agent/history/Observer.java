@@ -1,5 +1,6 @@
 package dev.holdfast.agent.history;
 
+import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
@@ -83,6 +84,16 @@ final class Observer {
                         key,
                         sentence(snapshot.self(), entry, world),
                         snapshot.now().since(entry.begun())));
+                if (entry.call() instanceof Call.Force force && force.hasUnnamedVolumes()) {
+                    facts.add(new Fact(
+                            Fact.Step.HAPPENS,
+                            Event.Kind.ACTED,
+                            key + "/volumes",
+                            snapshot.self()
+                                    + " keeps its tasks' old unnamed volumes in stopped containers. List them with docker ps -a -f label="
+                                    + ServiceGateway.KEPT_LABEL + ", and delete one with docker rm -v NAME",
+                            snapshot.now().since(entry.begun())));
+                }
             }
         }
         calls = recent;

@@ -48,6 +48,7 @@ class ObserverTest {
             a slow start         | 60 b, 60, 40 b restart, 60                        | host-lost host-back
             a closed channel     | 20 b, 60, 20 c, 60, 20 b c, 10 restart closed, 90 b c | host-lost host-back host-lost host-back host-lost
             a force in a crash   | 10 force unsure restart, 10 force                 | forced
+            unnamed volumes      | 10 force volumes, 10 restart                      | forced acted
             a hiccup             | 5 b, 60                                           |
             a host               | 60 b, 5                                           | host-lost host-back
             all others           | 60 b c, 10 c, 5                                   | host-lost host-back
@@ -113,7 +114,9 @@ class ObserverTest {
         now = world.now();
         if (wrong.contains("force")) {
             Plan.Act force = new Plan.Act(
-                    new Call.Force(null, "m1", 1, "", Set.of(), Set.of(), List.of()), Reason.QUORUM_LOST, "");
+                    new Call.Force(null, "m1", 1, "", Set.of(), Set.of(), List.of(), wrong.contains("volumes")),
+                    Reason.QUORUM_LOST,
+                    "");
             world = world.after(new Observation.Recorded(History.Entry.begin(1, force, now)
                     .end(wrong.contains("unsure") ? Result.UNKNOWN : Result.SUCCESS, "", now)));
         }

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.Daemon;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.data.Outage;
@@ -131,7 +132,8 @@ public final class Conditions {
                                 .orElse(""),
                         Outage.lostNodes(world),
                         StoppedTasks.here(world),
-                        DataCheck.pinsForForce(world)),
+                        DataCheck.pinsForForce(world),
+                        world.containers().stream().anyMatch(TaskContainer::unnamedVolume)),
                 reason,
                 evidence + "; advertising " + address.getHostAddress());
     }

@@ -45,6 +45,7 @@ public sealed interface Call {
      * @param lostNodes the ids of the nodes that show no sign of life
      * @param tasks the ids of the tasks that it stops here
      * @param pins the pins that must follow it
+     * @param hasUnnamedVolumes whether some of those tasks have unnamed volumes, which are kept first
      */
     record Force(
             ForceRequest request,
@@ -53,7 +54,8 @@ public sealed interface Call {
             String daemonRunId,
             Set<String> lostNodes,
             Set<String> tasks,
-            List<Tie> pins)
+            List<Tie> pins,
+            boolean hasUnnamedVolumes)
             implements Call {}
 
     // ---- after a force

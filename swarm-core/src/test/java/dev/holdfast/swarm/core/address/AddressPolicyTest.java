@@ -230,7 +230,10 @@ class AddressPolicyTest {
         movesTo(b);
         a.open = "";
         a.scene.did(
-                new Plan.Act(new Call.Force(null, "m1", 1, "", Set.of(), Set.of(), List.of()), Reason.QUORUM_LOST, ""),
+                new Plan.Act(
+                        new Call.Force(null, "m1", 1, "", Set.of(), Set.of(), List.of(), false),
+                        Reason.QUORUM_LOST,
+                        ""),
                 Result.SUCCESS);
         b.scene.engine(new SwarmSnapshot(
                 SwarmState.WORKER,

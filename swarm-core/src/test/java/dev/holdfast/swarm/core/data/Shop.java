@@ -192,7 +192,8 @@ final class Shop {
                                         "first",
                                         Set.of("m2", "m3"),
                                         Set.of(),
-                                        DataCheck.pinsForForce(scene.world())),
+                                        DataCheck.pinsForForce(scene.world()),
+                                        false),
                                 Reason.QUORUM_LOST,
                                 ""),
                         result);

@@ -138,7 +138,7 @@ final class ForcedHost {
     ForcedHost force(Result how, int seconds) {
         scene.engine(SwarmState.NO_LEADER).round();
         Plan.Act act = new Plan.Act(
-                new Call.Force(REQUEST, "m1", 1, "first", Set.of("m2", "m3"), Set.of("t1"), List.of()),
+                new Call.Force(REQUEST, "m1", 1, "first", Set.of("m2", "m3"), Set.of("t1"), List.of(), false),
                 Reason.QUORUM_LOST,
                 "");
         History.Entry begun = History.Entry.begin(-1, act, scene.world().now());
