@@ -155,6 +155,6 @@ class InitTest {
         assertThat(printed.out())
                 .contains("track.swarm = auto")
                 .contains("#unicast.peers = [\"" + host.address() + "\"]")
-                .contains("witnesses = ");
+                .contains("holdfast set ");
     }
 }

@@ -10,6 +10,8 @@ import dev.holdfast.swarm.core.cluster.SwarmObjects;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceNews;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -24,9 +26,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
 /**
- * An agent that has the secret and a place in the configuration of the others, and lies in every way that the channel knows:
+ * An agent that has the token, makes itself a member, and lies in every way that the channel knows:
  * that it is beside the leader, with the newest copy and all MASTER's rights; that nobody else belongs to the Swarm.
  */
 final class LyingAgent {
@@ -45,6 +48,7 @@ final class LyingAgent {
               "clockSet": 0, "fact": {"step": "happens", "kind": "acted", "key": "%s", "text": "%s", "age": 0}}]}
             """.replace("%s", EVIL);
 
+    private static final String OWN_ADDRESS = "liar.address";
     private static final int PORT = 9652;
     private static final long HUGE = StateVersion.MAX_EPOCH;
     private static final Duration WITHIN = Duration.ofSeconds(1);
@@ -62,6 +66,7 @@ final class LyingAgent {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx64m",
+                "-D" + OWN_ADDRESS + "=" + host.address(),
                 "-cp",
                 System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                 LyingAgent.class.getName(),
@@ -123,6 +128,8 @@ final class LyingAgent {
     private List<PeerRequest> requests() {
         List<PeerRequest> lies = new ArrayList<>(List.of(new PeerRequest.Report(report()), new PeerRequest.Heal()));
         managers.forEach(node -> lies.add(new PeerRequest.Readmit(node, "a guess")));
+        Member.Details own = new Member.Details(List.of(System.getProperty(OWN_ADDRESS)), PORT, List.of(), 50, false);
+        lies.add(new PeerRequest.Members(MemberList.EMPTY.join("liar", own), Set.of()));
         lies.add(new PeerRequest.Leaving());
         return lies;
     }
