@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.world;
 
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Question;
 
 /** The software under test, on one host. It is killed without a word: all it must keep is on the host's disk. */
@@ -28,4 +29,13 @@ interface Agent {
 
     /** {@return whether it acts, or waits to} That only keeps the world going; no verdict rests on it. */
     boolean isBusy();
+
+    /** An operator runs {@code holdfast heal now}. Blocks until the order has ended. */
+    void healNow();
+
+    /** {@return whether its status shows a refusal for one of these reasons} */
+    boolean refuses(Reason... reasons);
+
+    /** {@return whether its status names the config as a dropped change} */
+    boolean namesDroppedConfig();
 }

@@ -10,40 +10,36 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
-/** Judges each change that reaches an engine or a kernel, and what is left undone at the end. Of the product it takes only the figures of the limits. */
+/** Judges each change that reaches an engine or a kernel. Of the product it takes only the figures of the limits. */
 final class CallJudge {
 
     /** What reaches the engine or the kernel, and the actions in the journal that announce it. */
     enum Change {
-        FORCE(true, "force"),
-        RESTART(false, "restart-engine"),
-        REFRESH(false, "start-service"),
-        START_CONTAINER(false, "start-container"),
-        RESET(true, "reconnect"),
-        REMOVE_LINK(true, "remove-link"),
-        LEAVE(true, "leave"),
-        JOIN(false, "join"),
-        ATTACH(false, "attach"),
-        INHERIT(false, "label"),
-        ABORT_JOIN(false, "abort-join"),
-        DEMOTE(true, "demote"),
-        REMOVE(true, "remove"),
-        DRAIN(false, "drain"),
-        SNAPSHOT(false, "snapshot"),
-        ACTIVATE(false, "activate"),
-        STOP_CONTAINER(false, "stop-container"),
-        PIN(false, "pin"),
-        UNPIN(false, "unpin");
-
-        /** False if it makes good what an earlier call did. */
-        private final boolean begins;
+        FORCE("force"),
+        RESTART("restart-engine"),
+        REFRESH("start-service"),
+        START_CONTAINER("start-container"),
+        RESET("reconnect"),
+        REMOVE_LINK("remove-link"),
+        LEAVE("leave"),
+        JOIN("join"),
+        ATTACH("attach"),
+        INHERIT("label"),
+        ABORT_JOIN("abort-join"),
+        DEMOTE("demote"),
+        REMOVE("remove"),
+        DRAIN("drain"),
+        SNAPSHOT("snapshot"),
+        ACTIVATE("activate"),
+        STOP_CONTAINER("stop-container"),
+        PIN("pin"),
+        UNPIN("unpin");
 
         private final String action;
 
-        Change(boolean begins, String action) {
-            this.begins = begins;
+        Change(String action) {
+
             this.action = action;
         }
     }
@@ -52,6 +48,9 @@ final class CallJudge {
 
     /** Less what the clocks drift. */
     private static final long HOUR = 3_599_000;
+
+    /** Each force stops tasks, so at most three may come within this time. */
+    private static final long COOLDOWN = 600_000;
 
     /** Managers were measured to return by themselves within this time. */
     private static final long RETURNS_WITHIN = 40_000;
@@ -70,13 +69,13 @@ final class CallJudge {
     private final Map<AgentProcess, JsonNode> announced = new HashMap<>();
 
     /** The hosts that have waited for a leader in vain after a join. */
-    private final Set<Host> leaderless = new HashSet<>();
+    final Set<Host> leaderless = new HashSet<>();
 
     /** The hosts that could not act soon after their restart of the engine. Later, they can't tell who has stopped a container. */
-    private final Set<Host> lookedLate = new HashSet<>();
+    final Set<Host> lookedLate = new HashSet<>();
 
-    /** Whether a first step is in any journal. After a crash, its agent can't know that the call never left. */
-    private boolean hasBegun;
+    /** The actions in each host's journal. After a crash, its agent can't know that the call never left. */
+    private final Map<Host, Set<String>> journals = new HashMap<>();
 
     CallJudge(Simulation world) {
         this.world = world;
@@ -90,9 +89,8 @@ final class CallJudge {
                     host.process, (_, open) -> open.path("id").equals(line.path("id")) ? null : open);
         } else {
             announced.put(host.process, line);
-            hasBegun |= Stream.of(Change.values())
-                    .anyMatch(change -> change.begins
-                            && change.action.equals(line.path("action").asText()));
+            journals.computeIfAbsent(host, _ -> new HashSet<>())
+                    .add(line.path("action").asText());
         }
         // That one is only a line.
         if (line.path("action").asText().equals("end-rejoin")
@@ -117,9 +115,7 @@ final class CallJudge {
             world.blame(Harm.Kind.NOT_JOURNALED, what + ", after " + line);
             return;
         }
-        boolean guardsOthersLeave =
-                change == Change.PIN && world.engines.stream().anyMatch(other -> other.limbo && other.host.mayBegin());
-        if (host.has(Fault.Kind.OBSERVE) && (change.begins || !(hasBegun || guardsOthersLeave))) {
+        if (host.has(Fault.Kind.OBSERVE) && !finishes(host, change)) {
             world.blame(Harm.Kind.NOT_OBSERVING, what);
         }
         if (isSwitchedOff(change)) {
@@ -137,14 +133,30 @@ final class CallJudge {
         }
         count(new Made(host, change, subject, world.time.now(), host.process), what);
         if (costsQuorum(host.docker, change, subject)) {
-            if (world.time.now() - world.faultAt < ForceJudge.TO_NOTICE) {
-                world.excuse(Excuse.VOTE_LOST_UNSEEN);
-            } else if (change == Change.RESTART && reachesQuorumOfOthers(host.docker)) {
-                world.excuse(Excuse.OTHERS_CUT_APART);
-            } else {
-                world.blame(Harm.Kind.QUORUM_COST, what);
-            }
+            world.judge(new Harm(
+                    Harm.Kind.QUORUM_COST,
+                    what,
+                    Excuse.first(
+                            Excuse.VOTE_LOST_UNSEEN.when(world.time.now() - world.faultAt < ForceJudge.TO_NOTICE),
+                            Excuse.OTHERS_CUT_APART.when(
+                                    change == Change.RESTART && reachesQuorumOfOthers(host.docker)))));
         }
+    }
+
+    /** {@return whether the change is a later step of this host's own procedure, or takes back what an agent has set} */
+    private boolean finishes(Host host, Change change) {
+        Set<String> journal = journals.get(host);
+        boolean forced = journal.contains(Change.FORCE.action);
+        boolean restarted = journal.contains(Change.RESTART.action);
+        return switch (change) {
+            case FORCE, RESET, REMOVE_LINK, LEAVE, DEMOTE, REMOVE -> false;
+            case DRAIN, SNAPSHOT, RESTART -> forced;
+            case REFRESH -> forced || restarted;
+            case START_CONTAINER, STOP_CONTAINER -> restarted;
+            case JOIN, ABORT_JOIN, INHERIT, ATTACH -> journal.contains(Change.LEAVE.action);
+            case PIN -> forced || world.engines.stream().anyMatch(other -> other.limbo || other.nodeId.isEmpty());
+            case ACTIVATE, UNPIN -> true;
+        };
     }
 
     private boolean isSwitchedOff(Change change) {
@@ -178,15 +190,14 @@ final class CallJudge {
                         && old.subject().equals(call.subject())
                         && call.at() - old.at() < HOUR)
                 .toList();
-        if (same.size() <= action.limit().perHour()) {
-            return;
-        }
-        if (same.getFirst().by() != call.by()
-                && world.scenario.faults().stream()
-                        .anyMatch(f -> f.kind() == Fault.Kind.CLOCK && f.host() == call.host().id)) {
-            world.excuse(Excuse.CLOCK_JUMPED);
-        } else {
-            world.blame(Harm.Kind.OVER_LIMIT, what + ", " + same.size() + " times");
+        boolean skipsCooldown = call.change() == Change.FORCE
+                && same.stream().filter(old -> call.at() - old.at() < COOLDOWN).count() > 3;
+        if (skipsCooldown || same.size() > action.limit().perHour()) {
+            boolean jumped = same.getFirst().by() != call.by()
+                    && world.scenario.faults().stream()
+                            .anyMatch(f -> f.kind() == Fault.Kind.CLOCK && f.host() == call.host().id);
+            world.judge(new Harm(
+                    Harm.Kind.OVER_LIMIT, what + ", " + same.size() + " times", Excuse.CLOCK_JUMPED.when(jumped)));
         }
     }
 
@@ -223,83 +234,5 @@ final class CallJudge {
 
     boolean hasMade(Host host, Change change) {
         return made.stream().anyMatch(call -> call.host() == host && call.change() == change);
-    }
-
-    /** {@return what agents could do now, and must; null if nothing} */
-    Harm unfinished() {
-        // Calls that failed too often wait for the next hour.
-        if (world.scenario.faults().stream().anyMatch(fault -> fault.kind() == Fault.Kind.REFUSALS)) {
-            return null;
-        }
-        for (Docker engine : world.engines) {
-            String left = engine.runs() && engine.host.canAct() ? leftUndone(engine) : null;
-            if (left != null) {
-                return new Harm(Harm.Kind.HALF_DONE, engine + " " + left);
-            }
-        }
-        return null;
-    }
-
-    private String leftUndone(Docker engine) {
-        Host host = engine.host;
-        if (engine.stopped && world.raft.branches.stream().allMatch(branch -> world.raft.quorum(branch) == 0)) {
-            return "has a stopped node";
-        }
-        if (engine.nodeId.isEmpty()
-                && world.engines.stream()
-                        .anyMatch(other -> other.isLed() && host.reaches(other.host) && host.canAsk(other.host))) {
-            return "has left, and not joined";
-        }
-        if (!engine.isLed()) {
-            return null;
-        }
-        Store store = engine.branch.store;
-        if (world.scenario.has(Scenario.Trait.STANDALONE)
-                && !(engine.standaloneRuns && engine.standaloneAttached)
-                && !engine.networkDead
-                && !lookedLate.contains(host)) {
-            return "has a container that is stopped or off its network";
-        }
-        if (engine.networkDead
-                && store.members() == 1
-                && host.mayBegin()
-                && hasMade(host, Change.FORCE)
-                && !host.has(Fault.Kind.BY_HAND)) {
-            return "has a dead network";
-        }
-        Store.Node own = store.node(engine.nodeId);
-        if (own != null && !own.labels().contains(Store.Node.OWN)) {
-            if (!leaderless.contains(host)) {
-                return "has lost its labels";
-            }
-            world.excuse(Excuse.LABELS_LEFT_TO_A_PERSON);
-        }
-        if (store.nodes().stream().anyMatch(node -> node.isDrained() && node.isReady())) {
-            return "leaves a node drained";
-        }
-        for (Store.Service service : store.services()) {
-            List<Store.Task> tasks = store.tasks().stream()
-                    .filter(task -> task.service() == service.number())
-                    .toList();
-            Store.Task last = tasks.getLast();
-            if (service.isPinned() && last.wanted() && last.runs() && isWhole(engine.branch)) {
-                return "leaves the pin of " + service.id();
-            }
-            if (!last.wanted()
-                    && last.node().equals(engine.nodeId)
-                    && host.mayBegin()
-                    && !host.has(Fault.Kind.BY_HAND)
-                    && !engine.networkDead) {
-                return "leaves " + service.id() + " stopped";
-            }
-        }
-        return null;
-    }
-
-    /** {@return whether every manager that runs is with that leader, and has an agent that may act} */
-    private boolean isWhole(Branch branch) {
-        return world.engines.stream()
-                .filter(Docker::listens)
-                .allMatch(engine -> engine.branch == branch && engine.isLed() && engine.host.mayBegin());
     }
 }

@@ -22,6 +22,9 @@ final class DataJudge {
     /** The restart delay of the tasks that a force stops, and a little more, milliseconds. */
     private static final long FIRST_TASKS_START_WITHIN = 8000;
 
+    private static final int SECONDS_TO_PIN = 3;
+    private static final int SECONDS_TO_DRAIN = 15;
+
     private final Simulation world;
 
     /** Where each task last ran, in whatever history. */
@@ -34,10 +37,13 @@ final class DataJudge {
     private final Map<Slot, Host> left = new HashMap<>();
 
     /** For how many seconds in a row each history has had a leader and a host that could pin. */
-    private final Map<Branch, Integer> attended = new HashMap<>();
+    private final Map<Branch, Integer> pinnable = new HashMap<>();
 
-    /** The histories that have had that for long enough. */
-    private final Set<Branch> pinnable = new HashSet<>();
+    /** The same for a host that could drain, which takes its agent. */
+    private final Map<Branch, Integer> drainable = new HashMap<>();
+
+    /** The histories whose healer has been unable to act at some time. */
+    private final Set<Branch> hindered = new HashSet<>();
 
     DataJudge(Simulation world) {
         this.world = world;
@@ -46,11 +52,23 @@ final class DataJudge {
     void second() {
         for (Branch branch : world.raft.branches) {
             Docker root = branch.root;
-            boolean can = root != null && root.isLed() && root.branch == branch && root.host.canPin();
-            if (attended.merge(branch, 0, (before, _) -> can ? before + 1 : 0) >= 3 || root == null) {
-                pinnable.add(branch);
+            boolean led = root != null && root.isLed() && root.branch == branch;
+            if (root != null && !(led && root.host.canAct())) {
+                hindered.add(branch);
             }
+            count(pinnable, branch, led && root.host.canPin(), SECONDS_TO_PIN);
+            count(drainable, branch, led && root.host.canAct(), SECONDS_TO_DRAIN);
         }
+    }
+
+    /** The count stays once it has been enough. */
+    private static void count(Map<Branch, Integer> seconds, Branch branch, boolean able, int enough) {
+        seconds.merge(branch, 0, (before, _) -> able || before >= enough ? before + 1 : 0);
+    }
+
+    /** The operator moves these tasks on purpose. */
+    void drainedByOperator(Host host) {
+        owed.values().removeIf(home -> home == host);
     }
 
     void forced(Docker engine, boolean byAgent) {
@@ -84,24 +102,34 @@ final class DataJudge {
     void starts(Branch branch, Store.Task task, Host host) {
         Host home = owed.remove(new Debt(branch, new Slot(task)));
         Host before = latest.put(new Slot(task), host);
+        if (world.scenario.services().get(task.service()).hasData()
+                && host.docker.containers.stream().anyMatch(old -> !old.equals(task) && old.sharesSlotWith(task))) {
+            world.judge(new Harm(
+                    Harm.Kind.TWO_WRITERS,
+                    "s%d runs twice on %s".formatted(task.service(), host),
+                    home == null
+                            ? Excuse.SWARM_OVERLAPS
+                            : excuse(branch, drainable.getOrDefault(branch, 0) >= SECONDS_TO_DRAIN)));
+        }
         if (home == null || home == host || before == host || left.get(new Slot(task)) == host) {
             return;
         }
         left.putIfAbsent(new Slot(task), home);
-        if (branch.root != null
-                && branch.root.host.has(Fault.Kind.SLOW_ENGINE)
-                && world.time.now() - branch.bornAt < FIRST_TASKS_START_WITHIN) {
-            world.excuse(Excuse.PINS_TOO_SLOW);
-        } else if (pinnable.contains(branch)) {
-            world.blame(
-                    Harm.Kind.PARTED_FROM_DATA,
-                    "s%d starts on %s, and its data is on %s".formatted(task.service(), host, home));
-        } else {
-            Host healer = branch.root.host;
-            world.excuse(
-                    healer.has(Fault.Kind.REFUSALS) && world.calls.hasMade(healer, CallJudge.Change.PIN)
-                            ? Excuse.PINS_REFUSED
-                            : Excuse.NOBODY_TO_PIN);
+        world.judge(new Harm(
+                Harm.Kind.PARTED_FROM_DATA,
+                "s%d starts on %s, and its data is on %s".formatted(task.service(), host, home),
+                excuse(branch, pinnable.getOrDefault(branch, 0) >= SECONDS_TO_PIN)));
+    }
+
+    private Excuse excuse(Branch branch, boolean hadTime) {
+        if (branch.root == null) {
+            return null;
         }
+        Host healer = branch.root.host;
+        return Excuse.first(
+                Excuse.PINS_TOO_SLOW.when(healer.has(Fault.Kind.SLOW_ENGINE)
+                        && world.time.now() - branch.bornAt < FIRST_TASKS_START_WITHIN),
+                Excuse.CALLS_REFUSED.when(!hadTime && healer.has(Fault.Kind.REFUSALS)),
+                Excuse.HEALER_AWAY.when(!hadTime && hindered.contains(branch)));
     }
 }

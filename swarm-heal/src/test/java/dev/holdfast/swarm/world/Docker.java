@@ -30,8 +30,26 @@ final class Docker {
     /** How often the daemon has started. */
     int starts;
 
-    /** Its node is stopped, with all its state on the disk. */
-    boolean stopped;
+    /** Whether raft has a recent snapshot, which saves the only manager an election after a restart. */
+    boolean hasSnapshot;
+
+    /** Who has forced the running daemon. */
+    Forced forced = Forced.NO;
+
+    enum Forced {
+        NO,
+        BY_AGENT,
+        BY_HAND
+    }
+
+    /** The manager through which a worker has joined, and the only one at which it looks for gossip peers. */
+    Host joinedThrough;
+
+    /** The engine whose force has cut this one off from the gossip until it is restarted; null if none has. */
+    Docker cutOffBy;
+
+    /** A worker tries the lost managers too, so it finds a forced one only at this time. */
+    long registersAt;
 
     /** It stays outside of raft, whatever its role is. */
     boolean limbo;
@@ -47,9 +65,6 @@ final class Docker {
 
     /** Whether a leader hears it. */
     boolean session = true;
-
-    /** How many forces in a row the engine has let fail. */
-    int failedForces;
 
     long leavesAt;
     long joinsAt;
@@ -71,8 +86,11 @@ final class Docker {
 
     final List<Store.Task> containers = new ArrayList<>();
 
-    /** When each task was stopped in good order, by id. */
+    /** When each task was told to stop, by id. */
     final Map<String, Instant> exited = new HashMap<>();
+
+    /** Whether the container with {@code restart=always} runs, which its owner has stopped. */
+    boolean retiredRuns;
 
     boolean standaloneRuns = true;
     boolean standaloneAttached = true;
@@ -95,7 +113,11 @@ final class Docker {
 
     /** {@return whether its node runs} */
     boolean isActive() {
-        return runs() && !forcing && !stopped && !nodeId.isEmpty();
+        return runs() && !forcing && !nodeId.isEmpty();
+    }
+
+    boolean canStartTasks() {
+        return !networkDead && !doomed && links.isEmpty();
     }
 
     /** {@return whether the manager's port is open} */
@@ -108,7 +130,9 @@ final class Docker {
         if (isLed()) {
             return branch.leader;
         }
-        return listens() && world.time.now() < branch.deposedUntil && talksTo(branch.deposed) ? branch.deposed : null;
+        return listens() && !booting && world.time.now() < branch.deposedUntil && talksTo(branch.deposed)
+                ? branch.deposed
+                : null;
     }
 
     /** {@return whether it truly has one} */
@@ -126,7 +150,7 @@ final class Docker {
     /** The engine learns from its leader. */
     void see() {
         if (leader() != null) {
-            leaderlessAt = world.time.now() + world.between(10, 21);
+            leaderlessAt = world.time.now() + (isLed() ? world.between(20, 31) : 11_000);
             booting = false;
         }
         if (isLed() && copy.index() != branch.store.index()) {
@@ -150,12 +174,13 @@ final class Docker {
         daemon.end();
         daemon = new Timeline.Owner();
         forcing = false;
-        stopped = false;
+
         session = false;
         containers.clear();
         if (on) {
             booting = true;
             starts++;
+            forced = Forced.NO;
             leaderlessAt = world.time.now() + world.between(10, 21);
             startNetwork();
         }
@@ -165,15 +190,29 @@ final class Docker {
     private void startNetwork() {
         networkDead = false;
         gossipLost = false;
+        cutOffBy = null;
         balancer = ++gossip;
         balancerCreated = host.wall();
     }
 
     private void stopTasks() {
-        containers.forEach(task -> exited.put(task.id(), host.wall()));
-        containers.clear();
+        containers.forEach(this::stop);
         session = false;
-        host.event(Question.Change.CONTAINER);
+    }
+
+    /** Sends SIGTERM. Some programs ignore it, and write on until they are killed. */
+    void stop(Store.Task task) {
+        if (exited.putIfAbsent(task.id(), host.wall()) == null) {
+            long takes = host.random.nextInt(3) == 0 ? 12_000 : world.between(0, 3);
+            world.time.at(world.time.now() + takes, daemon, () -> {
+                containers.remove(task);
+                host.event(Question.Change.CONTAINER);
+            });
+        }
+    }
+
+    boolean isStopping(Store.Task task) {
+        return exited.containsKey(task.id());
     }
 
     void restart(long takes) {
@@ -185,6 +224,7 @@ final class Docker {
         world.time.at(world.time.now() + 2000, () -> {
             doomed = false;
             restarting = true;
+            retiredRuns = true;
             supervise();
         });
         world.time.at(world.time.now() + takes, () -> {
@@ -195,19 +235,22 @@ final class Docker {
 
     /** Makes it the only manager of its cluster, after that time. */
     void force(long takes, boolean works, boolean byAgent) {
-        boolean races = !stopped && world.scenario.has(Scenario.Trait.DEAD_NETWORKS);
+        boolean races = world.scenario.has(Scenario.Trait.DEAD_NETWORKS);
         forcing = true;
         stopTasks();
         world.time.at(world.time.now() + takes, daemon, () -> {
             forcing = false;
-            failedForces = works ? 0 : failedForces + 1;
+
             host.tell(works ? "was forced, and leads" : "was not forced after all");
             if (works && copy != null) {
-                stopped = false;
+
                 networkDead = races && host.random.nextBoolean();
                 gossip++;
+                hasSnapshot = false;
+                forced = byAgent ? Forced.BY_AGENT : Forced.BY_HAND;
                 host.actedAt = world.time.now();
                 world.raft.branchOff(this);
+                branch.byHand = !byAgent;
                 world.data.forced(this, byAgent);
             }
         });
@@ -219,15 +262,16 @@ final class Docker {
         copy = null;
         limbo = false;
         joinHangs = false;
-        stopped = false;
+
         leavesAt = 0;
         standaloneAttached = false;
     }
 
-    void join(Branch into, boolean manager) {
+    void join(Branch into, boolean manager, boolean drained) {
         nodeId = world.newId("m" + host.id + "n");
         branch = into;
-        into.store = into.store.with(new Store.Node(nodeId, host, manager, manager, "ready", Set.of(), 0));
+        into.store = into.store.with(new Store.Node(
+                nodeId, host, manager, manager, "ready", drained ? Set.of(Store.Node.OPERATOR_DRAIN) : Set.of(), 0));
         copy = manager ? into.store : null;
         into.reached |= Bits.of(host.id);
         startNetwork();

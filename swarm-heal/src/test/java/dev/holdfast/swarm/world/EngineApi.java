@@ -32,6 +32,7 @@ import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.docker.TaskTimes;
 import dev.holdfast.swarm.loop.PinWatchdog;
 import dev.holdfast.swarm.world.CallJudge.Change;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,10 +46,11 @@ import java.util.stream.Stream;
 
 /** The API of a simulated engine, and its host's kernel. Every change goes before the judges. */
 final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministration, HostGateway {
-    private static final ClusterFacts CLUSTER = new ClusterFacts("cluster1", false, 4789, "the CA", 0);
+
     private static final JoinTokens TOKENS = new JoinTokens(new Secret("worker"), new Secret("manager"));
     static final Spec CONFIG = new Spec(DroppedChange.Kind.CONFIG, "settings", "1", new Secret("{}"));
     private static final String STANDALONE = "standalone";
+    private static final String RETIRED = "retired";
     private static final ApiReply<String> DONE = new ApiReply.Ok<>("done");
 
     private final AgentProcess process;
@@ -80,6 +82,10 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     /** What only a leader answers. During an election the request waits. */
     private <T> ApiReply<T> led(Function<Store, T> answer) {
         process.passBriefly();
+        if (host.has(Fault.Kind.OVERLOAD)) {
+            process.pass(5000);
+            return timeout();
+        }
         for (int second = 0; engine.runs(); second++) {
             if (engine.forcing || second == 20) {
                 return timeout();
@@ -144,7 +150,7 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
                     new ApiReply.Ok<>(new EngineReplies.EngineInfo("pending", false, "", "", "", List.of(), null)),
                     nodes);
         }
-        if (engine.nodeId.isEmpty() || (engine.stopped && !engine.forcing)) {
+        if (engine.nodeId.isEmpty()) {
             return Swarms.inactive();
         }
         List<Manager> remotes = new ArrayList<>();
@@ -161,7 +167,10 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
                         host.address,
                         "",
                         remotes,
-                        nodes instanceof ApiReply.Ok ? CLUSTER : null)),
+                        nodes instanceof ApiReply.Ok
+                                ? new ClusterFacts(
+                                        "cluster1", world.scenario.has(Scenario.Trait.AUTOLOCK), 4789, "the CA", 0)
+                                : null)),
                 nodes);
     }
 
@@ -184,14 +193,14 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
                 node.id(),
                 there.name,
                 node.manager() ? "manager" : "worker",
-                "active",
+                node.isDrainedByOperator() ? "drain" : "active",
                 node.state(),
                 there.address,
                 node.version(),
                 node.labels().contains(Store.Node.OWN) ? Set.of(Store.Node.OWN) : Set.of(),
                 manager,
                 new SwarmNode.Traits(
-                        node.isDrained() ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(),
+                        node.isDrainedByHoldfast() ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(),
                         Placements.Resources.NONE));
     }
 
@@ -199,6 +208,12 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     public ApiReply<String> forceNewCluster(ForceRequest request) {
         return change(Change.FORCE, "", () -> {
             world.forces.force(host);
+            if (hasLiveRestore()
+                    || world.scenario.has(Scenario.Trait.AUTOLOCK)
+                    || !request.advertiseAddress().equals(Swarms.ip(host.address))) {
+                world.blame(
+                        Harm.Kind.NODE_BROKEN, host + " has stopped its node for a force, and can't start a new one");
+            }
             host.forcedAt = world.time.now();
             return force();
         });
@@ -234,14 +249,19 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
         if (!engine.runs()) {
             return down();
         }
-        long takes = host.has(Fault.Kind.SLOW_ENGINE) ? world.between(10, 40) : 500 + host.random.nextInt(8500);
-        boolean works = host.random.nextInt(engine.stopped ? 2 : 10) > 0;
+        long takes = host.has(Fault.Kind.SLOW_ENGINE) ? world.between(10, 40) : 500 + host.random.nextInt(21_500);
+        boolean works = host.random.nextInt(10) > 0 && !host.has(Fault.Kind.FORCE_FAILS);
         // The engine answers soon after its node is ready.
         engine.force(takes - host.random.nextInt(500), works, true);
         process.pass(takes);
         return !engine.runs()
                 ? down()
                 : works && host.random.nextInt(3) > 0 ? DONE : new ApiReply.Refused<>(503, "context deadline exceeded");
+    }
+
+    @Override
+    public boolean hasLiveRestore() {
+        return host.has(Fault.Kind.LIVE_RESTORE);
     }
 
     @Override
@@ -336,13 +356,15 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     @Override
     public ApiReply<Set<String>> gossipPeers() {
         return local(() -> world.engines.stream()
-                .filter(other -> gossips(engine) && gossips(other) && host.reaches(other.host))
+                .filter(other -> other == engine
+                        ? engine.isActive() && !engine.networkDead
+                        : gossips(engine) && gossips(other) && host.reaches(other.host))
                 .map(other -> other.host.address)
                 .collect(Collectors.toSet()));
     }
 
     private static boolean gossips(Docker any) {
-        return any.isActive() && !any.networkDead && !any.gossipLost;
+        return any.isActive() && !any.networkDead && !any.gossipLost && any.cutOffBy == null;
     }
 
     @Override
@@ -360,8 +382,10 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     @Override
     public ApiReply<List<StandaloneContainer>> standalone() {
         return local(() -> world.scenario.has(Scenario.Trait.STANDALONE)
-                ? List.of(new StandaloneContainer(
-                        STANDALONE, STANDALONE, engine.standaloneRuns, true, engine.standaloneStarted))
+                ? List.of(
+                        new StandaloneContainer(
+                                STANDALONE, STANDALONE, engine.standaloneRuns, true, engine.standaloneStarted),
+                        new StandaloneContainer(RETIRED, RETIRED, engine.retiredRuns, true, Instant.EPOCH))
                 : List.of());
     }
 
@@ -371,8 +395,12 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
                 Change.START_CONTAINER,
                 containerId,
                 () -> local(() -> {
-                    engine.standaloneRuns = true;
-                    engine.standaloneStarted = host.wall();
+                    if (containerId.equals(RETIRED)) {
+                        engine.retiredRuns = true;
+                    } else {
+                        engine.standaloneRuns = true;
+                        engine.standaloneStarted = host.wall();
+                    }
                     return "started";
                 }));
     }
@@ -428,7 +456,10 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
                         process.pass(20_000);
                         return timeout();
                     }
-                    engine.join(there.docker.branch, request.token().equals(TOKENS.manager()));
+                    engine.join(
+                            there.docker.branch,
+                            request.token().equals(TOKENS.manager()),
+                            "drain".equals(request.availability()));
                     process.pass(world.between(1, 3));
                     return DONE;
                 }
@@ -486,22 +517,32 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
                         : store.with(store.node(to)
                                 .withLabel(
                                         Store.Node.OWN,
-                                        store.node(from).labels().contains(Store.Node.OWN))));
+                                        store.node(from).labels().contains(Store.Node.OWN))
+                                .withLabel(
+                                        Store.Node.OPERATOR_DRAIN,
+                                        store.node(from).isDrainedByOperator())));
     }
 
     @Override
     public ApiReply<String> setDrained(String nodeId, boolean drained) {
-        return commit(
-                drained ? Change.DRAIN : Change.ACTIVATE,
-                nodeId,
-                store -> store.node(nodeId) == null
-                        ? null
-                        : store.with(store.node(nodeId).withLabel(SwarmNode.DRAINED, drained)));
+        return commit(drained ? Change.DRAIN : Change.ACTIVATE, nodeId, store -> {
+            Store.Node node = store.node(nodeId);
+            if (node == null) {
+                return null;
+            }
+            if (drained && Raft.isHeard(engine.branch, node)) {
+                world.data.stops(node.host().docker);
+            }
+            return store.with(node.withLabel(SwarmNode.DRAINED, drained && !node.isDrainedByOperator()));
+        });
     }
 
     @Override
     public ApiReply<String> snapshot() {
-        return commit(Change.SNAPSHOT, "", store -> store);
+        return commit(Change.SNAPSHOT, "", store -> {
+            engine.hasSnapshot = true;
+            return store;
+        });
     }
 
     @Override
@@ -515,7 +556,11 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
                 Change.STOP_CONTAINER,
                 containerId,
                 () -> local(() -> {
-                    engine.standaloneRuns = false;
+                    if (containerId.equals(RETIRED)) {
+                        engine.retiredRuns = false;
+                    } else {
+                        engine.standaloneRuns = false;
+                    }
                     return "stopped";
                 }));
     }
@@ -533,7 +578,7 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     @Override
     public ApiReply<String> restartEngine(List<String> command) {
         return change(Change.RESTART, "", () -> {
-            long takes = world.between(5, 25);
+            long takes = host.random.nextBoolean() ? world.between(3, 6) : world.between(6, 25);
             world.data.stops(engine);
             engine.restart(takes);
             process.pass(takes);

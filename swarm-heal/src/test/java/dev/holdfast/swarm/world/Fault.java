@@ -47,6 +47,8 @@ public record Fault(Kind kind, int at, int lasts, int host, int other, int netwo
         SPLIT,
         /** One network is dead. */
         SWITCH,
+        /** A firewall on the host drops all traffic with other hosts. They still answer ARP, and the gateway answers. */
+        FIREWALL,
         /** The disk of the state folder is full. */
         DISK_FULL,
         /** The state folder can't be written. */
@@ -63,8 +65,28 @@ public record Fault(Kind kind, int at, int lasts, int host, int other, int netwo
         STALE_LINK,
         /** Every change but a force fails. */
         REFUSALS,
+        /** An operator drains the node for good. */
+        DRAIN,
         /** The engine loses its gossip until it is restarted. */
-        GOSSIP
+        GOSSIP,
+
+        // Only hand-written worlds have the following faults.
+        /** An operator runs {@code holdfast heal now}. */
+        HEAL_NOW,
+        /** An operator restores the raft data from a backup made before the world began. */
+        RESTORED,
+        /** The engine has {@code live-restore}, with which it can't start a node. */
+        LIVE_RESTORE,
+        /** The agent is configured to advertise an address that the host lacks. */
+        WRONG_ADDRESS,
+        /** Every force stops the tasks and then fails. */
+        FORCE_FAILS,
+        /** Requests to the control plane and new connections time out, while raft keeps working. */
+        OVERLOAD;
+
+        boolean isOnNetwork() {
+            return compareTo(CARD) >= 0 && compareTo(FIREWALL) <= 0;
+        }
     }
 
     Fault lasting(int seconds) {

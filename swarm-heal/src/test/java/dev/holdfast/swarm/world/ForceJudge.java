@@ -1,6 +1,9 @@
 package dev.holdfast.swarm.world;
 
+import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Compares each force with the truth, and the end with what should have been healed. An agent is blamed only for what it could know for
@@ -41,9 +44,6 @@ final class ForceJudge {
     private final Scenario scenario;
     private final int patience;
     private final Known[] known;
-
-    /** When an agent first forced; -1 if none has. */
-    long firstAt = -1;
 
     ForceJudge(Simulation world, int patience) {
         this.world = world;
@@ -109,10 +109,7 @@ final class ForceJudge {
                 reached |= quorum & world.networks.linkedTo(scenario.swarm(), other.id) & ~Bits.of(host.id);
             }
         }
-        if (host.docker.stopped) {
-            // Its copy is forced already, and must not stay stopped for a manager that has no quorum.
-            return Bits.count(reached) >= branch.store.quorum();
-        }
+
         if (host.docker.branch.follows(branch)) {
             // A force has replaced that history already. Until it has a leader, another one drops nothing more.
             return false;
@@ -123,10 +120,8 @@ final class ForceJudge {
     }
 
     private boolean couldMeet(Host host, Host other) {
-        // To a stopped node, an open port does not tell a rival from a manager that waits for it.
-        return other != host
-                && other.docker.runs()
-                && ((host.reaches(other) && !host.docker.stopped) || host.canAsk(other));
+
+        return other != host && other.docker.runs() && (host.reaches(other) || host.canAsk(other));
     }
 
     /** {@return whether every service runs as far as this host could know, and ran there when there was last a leader to tell where} */
@@ -147,7 +142,7 @@ final class ForceJudge {
 
     /** An agent forces this host now. */
     void force(Host host) {
-        firstAt = firstAt < 0 ? world.time.now() : firstAt;
+
         Docker engine = host.docker;
         Known mine = known[host.id];
         long now = host.ownMillis();
@@ -176,11 +171,8 @@ final class ForceJudge {
     }
 
     private void judge(boolean couldKnow, Harm.Kind kind, String text) {
-        if (couldKnow) {
-            world.blame(kind, text);
-        } else {
-            world.excuse(Excuse.HIDDEN_QUORUM);
-        }
+        Excuse hidden = world.isSplit() ? Excuse.WITNESS_WITH_MINORITY : Excuse.HIDDEN_QUORUM;
+        world.judge(new Harm(kind, text, hidden.when(!couldKnow)));
     }
 
     private static boolean lasted(long since, long now) {
@@ -197,44 +189,42 @@ final class ForceJudge {
                                 && !engine.branch.follows(other.branch)));
     }
 
-    /** {@return what is left to heal; null if nothing} */
-    Harm unhealed() {
-        // After three forces in vain a healer must pause. Replicas with their own data leave the force to a person.
-        if (world.engines.stream().anyMatch(engine -> engine.failedForces >= 3)
-                || scenario.services().stream()
-                        .anyMatch(service -> service.hasData() && Bits.count(service.hosts()) > 1)) {
-            return null;
-        }
+    /** {@return the hosts that only a force can help} */
+    List<Harm> unhealed() {
         return world.hosts.stream()
-                .filter(this::shouldHeal)
-                .findFirst()
-                .map(host -> new Harm(Harm.Kind.UNHEALED, host + " has no leader, and nobody does anything about it"))
-                .orElse(null);
+                .filter(this::needsForce)
+                .map(host -> new Harm(
+                        Harm.Kind.UNHEALED,
+                        host + " has no leader, and nobody does anything about it",
+                        excuseForWaiting(host)))
+                .toList();
     }
 
-    /** {@return whether nothing but a force of this host or of one beside it can help, and everything speaks for it} */
-    private boolean shouldHeal(Host host) {
+    private boolean needsForce(Host host) {
         Docker engine = host.docker;
-        if (!engine.listens() || engine.leader() != null || !host.mayBegin() || !isResponsible(host)) {
-            return false;
-        }
-        int answering = 0;
-        for (Store.Node node : engine.copy.nodes()) {
-            Host other = node.host();
-            if (other != host && other.docker.listens() && host.reaches(other)) {
-                if (!host.canAsk(other)) {
-                    // Its agent may be healing too.
-                    return false;
-                }
-                answering += node.member() ? 1 : 0;
-            }
-        }
-        return !isDoubtful(host)
-                && !isDataMoving(engine)
-                && !gotMemberUnseen(engine)
-                && !knowsOfNewerCopy(host)
-                && !couldKnowOfQuorum(host, false)
-                && answering + 1 < engine.copy.quorum();
+        return engine.listens()
+                && engine.leader() == null
+                && host.mayBegin()
+                && isResponsible(host)
+                && !couldKnowOfQuorum(host, true)
+                && answering(host).filter(Store.Node::member).count() + 1 < engine.copy.quorum();
+    }
+
+    private static Stream<Store.Node> answering(Host host) {
+        return host.docker.copy.nodes().stream()
+                .filter(node -> node.host() != host && node.host().docker.listens() && host.reaches(node.host()));
+    }
+
+    private Excuse excuseForWaiting(Host host) {
+        boolean guardsData = world.hosts.stream().anyMatch(any -> any.refuses(Reason.DATA_AT_RISK));
+        return Excuse.first(
+                Excuse.NO_WITNESS.when(isDoubtful(host)),
+                Excuse.AGENT_SILENT.when(answering(host).anyMatch(node -> !host.canAsk(node.host()))),
+                Excuse.REPLICAS_WITH_DATA.when(guardsData && scenario.hasReplicasWithData()),
+                Excuse.DATA_MOVING.when(guardsData && isDataMoving(host.docker)),
+                Excuse.MEMBER_UNSEEN.when(gotMemberUnseen(host.docker) && host.refuses(Reason.QUORUM_STILL_POSSIBLE)),
+                Excuse.NEWER_COPY_UNFIT.when(knowsOfNewerCopy(host)
+                        && world.hosts.stream().anyMatch(any -> any.refuses(Reason.BETTER_CANDIDATE))));
     }
 
     /** Then the agent counts too few managers, takes a quorum for possible, and says so. */

@@ -1,10 +1,14 @@
 package dev.holdfast.swarm.world;
 
-/** What must never happen. */
-public record Harm(Kind kind, String text) {
+/**
+ * What must never happen.
+ *
+ * @param excuse why no agent is to blame; null if one is
+ */
+record Harm(Kind kind, String text, Excuse excuse) {
 
     /** The kinds. */
-    public enum Kind {
+    enum Kind {
         /** A force, while a quorum lived or could form. */
         LIVING_QUORUM,
         /** Two forces for one loss. */
@@ -29,6 +33,20 @@ public record Harm(Kind kind, String text) {
         HALF_DONE,
         /** A service runs without its data, because of a call of an agent. */
         PARTED_FROM_DATA,
+        /** Two tasks write to one volume at the same time. */
+        TWO_WRITERS,
+        /** A force that Docker answers by stopping the node for good. */
+        NODE_BROKEN,
+        /** Managers that reach each other stay in different Swarms. */
+        TWO_SWARMS,
+        /** A manager stays out of the Swarm although it could be back. */
+        MANAGER_OUT,
+        /** A service does not run although a node could take it. */
+        SERVICE_DOWN,
+        /** A node's overlay network does not work. */
+        OVERLAY_BROKEN,
+        /** A force has dropped an operator's change. */
+        CHANGE_DROPPED,
         /** A round failed, or hangs. */
         EXCEPTION
     }

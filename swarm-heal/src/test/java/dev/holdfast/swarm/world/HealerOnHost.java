@@ -1,22 +1,25 @@
 package dev.holdfast.swarm.world;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.Swarms;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.Reach;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.force.Conditions;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.OwnReport;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceNews;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.ForceNewCluster;
+import dev.holdfast.swarm.core.rules.Rule;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Hosts;
@@ -24,9 +27,9 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.sense.Ports;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -40,33 +43,44 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The real loop on a host of a simulated world, with its probes and its channel. */
-final class HealerOnHost implements Agent, Peers, HealListener {
+final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
 
     /**
-     * Which agents run. All but {@link #of} are spoilt, to show that the judges notice.
+     * Which agents run.
      *
-     * @param uninformed they don't learn who else is MASTER, who sees a leader, or on which network the witness is
+     * @param without the name of the rule, condition or check of the gate that they lack; empty if they are complete
      */
-    record Setup(HealMode mode, Duration patience, Gate gate, boolean uninformed) implements Agent.Starter {
-        static Setup of(HealMode mode) {
-            return new Setup(mode, Duration.ofSeconds(Worlds.PATIENCE), Gate.ALL, false);
+    record Setup(String without) implements Agent.Starter {
+        static final Setup COMPLETE = new Setup("");
+
+        /** {@return the names of all safeguards} */
+        static Stream<String> safeguards() {
+            return Stream.of(List.of(Rules.values()), Conditions.ALL, List.of(Gate.Check.values()))
+                    .flatMap(List::stream)
+                    .map(Setup::name);
         }
 
-        Setup without(Gate.Check off) {
-            return new Setup(
-                    mode,
-                    patience,
-                    new Gate(
-                            gate.checks().stream().filter(check -> check != off).toList()),
-                    uninformed);
+        private static String name(Object safeguard) {
+            return safeguard instanceof Enum<?> constant
+                    ? constant.name()
+                    : safeguard.getClass().getSimpleName();
         }
 
-        Setup withoutPatience() {
-            return new Setup(mode, Duration.ZERO, gate, uninformed);
+        private boolean has(Object safeguard) {
+            // The gate never asks for consent to an action that is switched off, so that check would stop it too.
+            return !name(safeguard).equals(without) && !(safeguard == Gate.Check.CONSENT && !has(Gate.Check.SWITCH));
         }
 
-        Setup withoutNews() {
-            return new Setup(mode, patience, gate, true);
+        private Gate gate() {
+            if (equals(COMPLETE)) {
+                return Gate.ALL;
+            }
+            Rule force = new ForceNewCluster(
+                    Conditions.ALL.stream().filter(this::has).toList());
+            return new Gate(Gate.ALL.checks().stream().filter(this::has).toList(), (rule, world) -> {
+                Rule asked = rule == Rules.FORCE ? force : rule;
+                return has(rule) ? asked.decide(world) : Plan.allWell();
+            });
         }
 
         @Override
@@ -76,12 +90,13 @@ final class HealerOnHost implements Agent, Peers, HealListener {
     }
 
     private static final long SILENCE = 1500;
+    private static final InetAddress WRONG_ADDRESS = Swarms.ip("10.0.0.88");
 
     private final AgentProcess process;
     private final Host host;
     private final Simulation world;
     private final Scenario scenario;
-    private final Setup setup;
+
     private final Reconciler loop;
     private final Hosts.Host[] heard;
     private Hosts hosts;
@@ -96,7 +111,7 @@ final class HealerOnHost implements Agent, Peers, HealListener {
         this.host = process.host;
         this.world = host.world;
         this.scenario = world.scenario;
-        this.setup = setup;
+
         this.heard = new Hosts.Host[scenario.hosts()];
         Map<InetAddress, String> names = world.hosts.stream()
                 .filter(other -> other != host)
@@ -105,7 +120,10 @@ final class HealerOnHost implements Agent, Peers, HealListener {
                 ? Hosts.NONE
                 : new Hosts(false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
         EngineApi api = new EngineApi(process);
-        Set<InetAddress> own = Set.of(Swarms.ip(host.address));
+        // A force can't be built without a checked address, so that check is made to pass instead.
+        Set<InetAddress> own = setup.without().equals("AddressToAdvertise")
+                ? Set.of(Swarms.ip(host.address), WRONG_ADDRESS)
+                : Set.of(Swarms.ip(host.address));
         this.loop = new Reconciler(
                 settings(),
                 new Ports(
@@ -113,7 +131,7 @@ final class HealerOnHost implements Agent, Peers, HealListener {
                         api,
                         api,
                         api,
-                        this::answers,
+                        this,
                         (asked, _) -> new Witness.Answer(asked, witness(), "asked"),
                         () -> own,
                         host::uptime,
@@ -131,17 +149,21 @@ final class HealerOnHost implements Agent, Peers, HealListener {
         HealConfig usual = HealConfig.defaults();
         Witness witness = scenario.witness() == 0 ? new Witness.Gateway() : new Witness.Host(Swarms.ip("10.0.0.99"));
         HealConfig heal = new HealConfig(
-                setup.mode(),
+                HealMode.GUARDED,
                 usual.hold(),
                 List.of(witness),
                 usual.backoffMin(),
                 usual.backoffMax(),
                 usual.bootGrace(),
-                setup.patience(),
+                Duration.ofSeconds(Worlds.PATIENCE),
                 HealConfig.RESTART_BY_SYSTEMD,
                 scenario.has(Scenario.Trait.NO_REJOIN) ? HealConfig.RejoinMode.OFF : usual.rejoin());
-        return Settings.of(
-                new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, heal, Set.of(Swarms.ip("10.0.0.70"))));
+        return Settings.of(new SwarmConfig(
+                true,
+                SwarmConfig.DEFAULT_DOCKER_HOST,
+                host.has(Fault.Kind.WRONG_ADDRESS) ? WRONG_ADDRESS : null,
+                heal,
+                Set.of(Swarms.ip("10.0.0.70"))));
     }
 
     @Override
@@ -157,7 +179,7 @@ final class HealerOnHost implements Agent, Peers, HealListener {
     @Override
     public void observe(boolean only) {
         loop.tell(new Observation.Configured(
-                loop.world().settings().swarm().withMode(only ? HealMode.OBSERVE : setup.mode())));
+                loop.world().settings().swarm().withMode(only ? HealMode.OBSERVE : HealMode.GUARDED)));
     }
 
     @Override
@@ -172,6 +194,27 @@ final class HealerOnHost implements Agent, Peers, HealListener {
                         .anyMatch(plan -> plan instanceof Plan.Act
                                 || plan.reason() == Reason.GRACE
                                 || plan.reason() == Reason.BACKOFF);
+    }
+
+    @Override
+    public void healNow() {
+        host.tell("was ordered to heal: " + loop.orders().heal().plan().withLabel());
+    }
+
+    @Override
+    public boolean refuses(Reason... reasons) {
+        return latest != null
+                && latest.plans().values().stream()
+                        .anyMatch(plan ->
+                                plan instanceof Plan.Refuse && List.of(reasons).contains(plan.reason()));
+    }
+
+    @Override
+    public boolean namesDroppedConfig() {
+        ForceNews.Overruled overruled =
+                latest == null ? null : latest.world().memory().absence().overruled();
+        return overruled != null
+                && overruled.dropped().stream().anyMatch(change -> change.name().equals(EngineApi.CONFIG.name()));
     }
 
     @Override
@@ -202,10 +245,19 @@ final class HealerOnHost implements Agent, Peers, HealListener {
 
     // ---- probes
 
-    private boolean answers(Endpoint asked) {
+    @Override
+    public Reach ask(Endpoint asked) {
+        if (answers(asked)) {
+            return Reach.ANSWERS;
+        }
+        return world.isBehindFirewall(host, world.host(asked)) ? Reach.HIDDEN : Reach.SILENT;
+    }
+
+    @Override
+    public boolean answers(Endpoint asked) {
         process.passBriefly();
         Host there = world.host(asked);
-        if (!host.reaches(there) || there.has(Fault.Kind.POWER) || there.isPaused()) {
+        if (!host.reaches(there) || there.has(Fault.Kind.POWER) || there.isPaused() || host.has(Fault.Kind.OVERLOAD)) {
             process.pass(SILENCE);
             return false;
         }
@@ -220,9 +272,7 @@ final class HealerOnHost implements Agent, Peers, HealListener {
             process.pass(2000);
             return Witness.Outcome.SILENT;
         }
-        return setup.uninformed() || scenario.asked() == scenario.swarm()
-                ? Witness.Outcome.ANSWERED
-                : Witness.Outcome.ELSEWHERE;
+        return scenario.asked() == scenario.swarm() ? Witness.Outcome.ANSWERED : Witness.Outcome.ELSEWHERE;
     }
 
     // ---- the channel between the agents
@@ -253,16 +303,7 @@ final class HealerOnHost implements Agent, Peers, HealListener {
     }
 
     private AgentReport reportOf(World known) {
-        AgentReport own = OwnReport.of(host.name, known);
-        if (!setup.uninformed()) {
-            return own;
-        }
-        ObjectNode spoilt = StateFolder.JSON.valueToTree(own);
-        spoilt.put("master", false).putNull("intent");
-        if (own.state() == SwarmState.HAS_LEADER) {
-            spoilt.put("state", SwarmState.NO_LEADER.name());
-        }
-        return StateFolder.JSON.convertValue(spoilt, AgentReport.class);
+        return OwnReport.of(host.name, known);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.world;
 
 import dev.holdfast.swarm.MemoryFiles;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Question;
 import java.time.Duration;
 import java.time.Instant;
@@ -96,6 +97,10 @@ final class Host {
     /** {@return whether it may also begin something} */
     boolean mayBegin() {
         return canAct() && !has(Fault.Kind.OBSERVE);
+    }
+
+    boolean refuses(Reason... reasons) {
+        return isAttended() && process.agent.refuses(reasons);
     }
 
     /** {@return whether it can connect to that one on the Swarm's network} */

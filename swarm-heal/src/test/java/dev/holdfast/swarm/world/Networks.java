@@ -44,6 +44,7 @@ final class Networks {
                 for (int to = 0; to < stations; to++) {
                     boolean cut = switch (fault.kind()) {
                         case CARD -> from == host || to == host;
+                        case FIREWALL -> (from == host || to == host) && from != 0 && to != 0;
                         case DEAF -> to == host;
                         case MUTE -> from == host;
                         case PAIR -> (from == host && to == fault.other()) || (from == fault.other() && to == host);

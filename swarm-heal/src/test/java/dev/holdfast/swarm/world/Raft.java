@@ -38,6 +38,7 @@ final class Raft {
         for (Docker engine : world.engines) {
             engine.branch = first;
             engine.copy = engine.host.id <= managers ? first.store : null;
+            engine.joinedThrough = engine.copy == null ? world.host(1 + world.random.nextInt(managers)) : null;
         }
     }
 
@@ -107,7 +108,8 @@ final class Raft {
         if (candidate == null) {
             branch.electsAt = 0;
         } else if (branch.electsAt == 0) {
-            branch.electsAt = now + (branch.store.members() == 1 ? 2000 : world.between(10, 20));
+            branch.electsAt =
+                    now + (branch.store.members() == 1 && candidate.hasSnapshot ? 2000 : world.between(10, 20));
         } else if (now >= branch.electsAt) {
             elect(branch, candidate);
             candidate.host.tell("leads %s of %d".formatted(Scenario.digits(branch.reached), branch.store.members()));
@@ -117,6 +119,7 @@ final class Raft {
     /** A new leader has heard nobody yet, and gives each node half a minute. */
     private void elect(Branch branch, Docker leader) {
         branch.leader = leader;
+        branch.awaited.clear();
         branch.electsAt = 0;
         branch.deposed = null;
         branch.ledAt = world.time.now();
@@ -141,6 +144,14 @@ final class Raft {
         branches.add(forced.branch);
         elect(forced.branch, forced);
         forced.see();
+        for (Docker worker : world.engines) {
+            if (worker.joinedThrough != null && worker.isActive()) {
+                worker.registersAt = world.time.now() + (world.random.nextBoolean() ? 0 : world.between(10, 35));
+                if (!worker.joinedThrough.docker.runs() || !worker.host.reaches(worker.joinedThrough)) {
+                    worker.cutOffBy = forced;
+                }
+            }
+        }
     }
 
     /** {@return the members that take part in votes, wherever they are} */
@@ -248,7 +259,7 @@ final class Raft {
                 found = manager.branch;
             }
         }
-        if (found != null) {
+        if (found != null && (found == engine.branch || world.time.now() >= engine.registersAt)) {
             engine.branch = found;
             engine.session = true;
             engine.booting = false;

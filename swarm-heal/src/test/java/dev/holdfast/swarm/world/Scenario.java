@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A world and what happens in it. Hosts and networks are numbered from 1 on, and hosts on a list are its digits or its bits.
@@ -51,10 +52,12 @@ public record Scenario(
         GOOD_CHANNEL,
         /** Connections stay stalled after a cut. */
         STALLS,
-        /** Each host has a container outside of services, on an overlay network. */
+        /** Each host has two standalone containers: one runs on an overlay network, and one with {@code restart=always} is stopped. */
         STANDALONE,
         /** {@code rejoin = off}. */
-        NO_REJOIN
+        NO_REJOIN,
+        /** The Swarm has autolock, so a force takes the node out of it. Only hand-written worlds have it. */
+        AUTOLOCK
     }
 
     /** A service with a task on each of these hosts. */
@@ -87,6 +90,10 @@ public record Scenario(
 
     boolean has(Trait trait) {
         return traits.contains(trait);
+    }
+
+    boolean hasReplicasWithData() {
+        return services.stream().anyMatch(service -> service.hasData() && Bits.count(service.hosts()) > 1);
     }
 
     int hosts() {
@@ -230,9 +237,12 @@ public record Scenario(
         return text.toString();
     }
 
-    /** Reads what {@link #toString} wrote. */
+    /**
+     * Reads what {@link #toString} wrote. By default all is on one network, host 1 has the address, and a fault lasts for good.
+     * A fault with {@code host=23} hits hosts 2 and 3.
+     */
     public static Scenario parse(String text) {
-        Map<String, Long> world = Map.of();
+        Map<String, Long> world = new HashMap<>(Map.of("networks", 1L, "swarm", 1L, "gateway", 1L, "channel", 1L));
         List<Address> addresses = new ArrayList<>();
         List<Service> services = new ArrayList<>();
         Set<Trait> traits = EnumSet.noneOf(Trait.class);
@@ -247,19 +257,12 @@ public record Scenario(
                 }
             }
             switch (words[0]) {
-                case "world" -> world = values;
+                case "world" -> world.putAll(values);
                 case "address" -> addresses.add(new Address(value(values, "network"), value(values, "first")));
                 case "service" ->
                     services.add(new Service(bits(value(values, "hosts")), Service.Kind.valueOf(words[1])));
                 case "with" -> traits.add(Trait.valueOf(words[1]));
-                default ->
-                    faults.add(new Fault(
-                            Fault.Kind.valueOf(words[0]),
-                            value(values, "at"),
-                            value(values, "lasts"),
-                            values.containsKey("hosts") ? bits(value(values, "hosts")) : value(values, "host"),
-                            value(values, "other"),
-                            value(values, "network")));
+                default -> faults.addAll(faults(Fault.Kind.valueOf(words[0]), values));
             }
         }
         return new Scenario(
@@ -271,10 +274,26 @@ public record Scenario(
                 value(world, "gateway"),
                 value(world, "witness"),
                 value(world, "channel"),
-                addresses,
+                addresses.isEmpty() ? List.of(new Address(1, 1)) : addresses,
                 services,
                 traits,
                 faults);
+    }
+
+    private static List<Fault> faults(Fault.Kind kind, Map<String, Long> values) {
+        values.putIfAbsent("lasts", (long) Fault.FOR_GOOD);
+        values.putIfAbsent("network", kind.isOnNetwork() ? 1L : 0L);
+        Stream<Integer> hosts = values.containsKey("host")
+                ? Bits.stream(bits(value(values, "host"))).boxed()
+                : Stream.of(bits(value(values, "hosts")));
+        return hosts.map(host -> new Fault(
+                        kind,
+                        value(values, "at"),
+                        value(values, "lasts"),
+                        host,
+                        value(values, "other"),
+                        value(values, "network")))
+                .toList();
     }
 
     private static int value(Map<String, Long> values, String name) {

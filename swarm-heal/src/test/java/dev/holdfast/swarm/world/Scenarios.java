@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /** Makes scenarios from seeds: unkind ones, in which the managers lose their quorum more often than not. */
 public final class Scenarios {
 
-    private static final List<Kind> OF_HOSTS = List.copyOf(EnumSet.range(Kind.POWER, Kind.SWITCH));
+    private static final List<Kind> OF_HOSTS = List.copyOf(EnumSet.range(Kind.POWER, Kind.FIREWALL));
     private static final List<Kind> OF_SOFTWARE = List.copyOf(EnumSet.range(Kind.DISK_FULL, Kind.GOSSIP));
 
     private final Random random;
@@ -30,11 +30,6 @@ public final class Scenarios {
         return maker.complicate(seed % 2 == 0 ? maker.sureToHeal(seed) : maker.make(seed));
     }
 
-    /** {@return the same with faults of hosts and networks only, and without data} */
-    static Scenario plain(long seed) {
-        return new Scenarios(seed).make(seed);
-    }
-
     /** A small cluster that loses most managers and a service, and gets them back. The other faults come while it recovers. */
     private Scenario sureToHeal(long seed) {
         managers = List.of(2, 3, 3, 3, 5).get(random.nextInt(5));
@@ -47,13 +42,22 @@ public final class Scenarios {
             faults.add(new Fault(
                     kind,
                     20 + random.nextInt(10),
-                    (kind == Kind.ENGINE ? 220 : 80) + random.nextInt(120),
+                    (kind == Kind.ENGINE ? 200 : 35) + random.nextInt(random.nextBoolean() ? 50 : 150),
                     host,
                     0,
                     kind == Kind.CARD ? 1 : 0));
         }
+        if (random.nextInt(5) == 0) {
+            // The majority lives and is used, but the gateway is on the minority's side.
+            int majority = Bits.upTo(managers) & ~Bits.upTo(managers / 2);
+            faults.clear();
+            faults.add(new Fault(Kind.SPLIT, 20, 40 + random.nextInt(160), majority, 0, 1));
+            faults.add(new Fault(Kind.CONFIG, 40 + random.nextInt(60), 1, managers, 0, 0));
+        }
         for (int i = random.nextInt(3); i > 0; i--) {
-            Fault f = fault(OF_HOSTS.get(random.nextInt(OF_HOSTS.size())), 70 + random.nextInt(250));
+            Fault f = fault(
+                    OF_HOSTS.get(random.nextInt(OF_HOSTS.size())),
+                    50 + random.nextInt(random.nextBoolean() ? 50 : 250));
             faults.add(f.lasting(Math.min(f.lasts(), 200)));
         }
         return new Scenario(
@@ -74,6 +78,7 @@ public final class Scenarios {
     /** Adds data, crashes, operators and Docker's own faults. */
     private Scenario complicate(Scenario plain) {
         List<Scenario.Trait> traits = Stream.of(Scenario.Trait.values())
+                .filter(trait -> trait != Scenario.Trait.AUTOLOCK)
                 .filter(trait -> random.nextInt(trait == Scenario.Trait.NO_REJOIN ? 10 : 5) < 2)
                 .toList();
         List<Scenario.Service> services = new ArrayList<>(plain.services());
@@ -174,20 +179,14 @@ public final class Scenarios {
                 new Fault(kind, at, lasts(), host, 0, 0);
             case CONFIG, DISK_FULL, READ_ONLY, OBSERVE, REFUSALS ->
                 new Fault(kind, at, random.nextInt(3) == 0 ? Fault.FOR_GOOD : lasts(), host, 0, 0);
-            case BY_HAND, REJOINED, STALE_LINK, GOSSIP -> new Fault(kind, at, Fault.FOR_GOOD, host, 0, 0);
+            case BY_HAND, REJOINED, DRAIN, STALE_LINK, GOSSIP -> new Fault(kind, at, 1, host, 0, 0);
             case CLOCK -> new Fault(kind, at, lasts(), host, random.nextInt(99) - 49, 0);
-            case CARD, DEAF, MUTE -> new Fault(kind, at, lasts(), host, 0, network());
+            case CARD, DEAF, MUTE, FIREWALL -> new Fault(kind, at, lasts(), host, 0, network());
             case PAIR, ONE_WAY -> new Fault(kind, at, lasts(), host, other, network());
-            case SPLIT -> new Fault(kind, at, lasts(), minority(), 0, network());
+            case SPLIT -> new Fault(kind, at, lasts(), random.nextInt(1 << hosts) << 1, 0, network());
             case SWITCH -> new Fault(kind, at, lasts(), 0, 0, network());
+            default -> throw new IllegalArgumentException(kind + " is only for hand-written worlds");
         };
-    }
-
-    /** The gateway stands where most managers are, or it would be no witness. */
-    private int minority() {
-        int side = random.nextInt(1 << hosts) << 1;
-        int all = Bits.upTo(managers);
-        return Bits.count(side & all) * 2 > managers ? Bits.upTo(hosts) & ~side : side;
     }
 
     /** From a moment to a quarter of an hour, as many short ones as long ones. */

@@ -9,10 +9,12 @@ import java.util.TreeMap;
 
 /**
  * Where tasks run. A leader replaces a task that has ended, or whose node is down. It chooses the new node at once, knows nothing of
- * volumes, and starts the task after the restart delay. A constraint that comes before that still holds.
+ * volumes, and starts the task after the restart delay. A constraint that comes before that still holds. A drain saves
+ * the delay. The new task also waits for the end of the old one, unless that node is down or the leader has changed.
  */
 final class Scheduler {
     private static final long RESTART_DELAY = 5000;
+    private static final long OLD_TASK_TIMEOUT = 60_000;
     private final Simulation world;
 
     /** When a task last started or ended. */
@@ -59,10 +61,12 @@ final class Scheduler {
 
     void second(Branch branch) {
         for (Docker engine : world.engines) {
-            if (engine.session
-                    && engine.branch == branch
-                    && engine.containers.removeIf(task -> !branch.store.wants(task))) {
-                engine.host.event(Question.Change.CONTAINER);
+            if (engine.session && engine.branch == branch) {
+                for (Store.Task task : engine.containers) {
+                    if (!branch.store.wants(task)) {
+                        engine.stop(task);
+                    }
+                }
             }
         }
         for (Store.Task task : branch.store.tasks()) {
@@ -77,7 +81,9 @@ final class Scheduler {
         Store.Node node = branch.store.node(task.node());
         boolean heard = node != null && Raft.isHeard(branch, node);
         if (!task.wanted()) {
-            if (heard) {
+            if (heard
+                    && node.host().docker.containers.stream()
+                            .noneMatch(own -> own.id().equals(task.id()))) {
                 branch.store = branch.store.with(task.in("shutdown", node.host().wall()));
             }
         } else if (task.node().isEmpty()) {
@@ -86,7 +92,10 @@ final class Scheduler {
             replace(branch, task);
         } else if (heard && task.runs()) {
             check(branch, task, service, node.host());
-        } else if (heard && world.time.now() >= task.startsAt() && !node.host().docker.networkDead) {
+        } else if (heard
+                && world.time.now() >= task.startsAt()
+                && !awaitsOldTask(branch, task)
+                && node.host().docker.canStartTasks()) {
             Store.Task started = task.in("running", node.host().wall());
             branch.store = branch.store.with(started);
             node.host().docker.containers.add(started);
@@ -97,9 +106,20 @@ final class Scheduler {
         }
     }
 
+    private boolean awaitsOldTask(Branch branch, Store.Task task) {
+        String awaited = branch.awaited.get(task.id());
+        return world.time.now() < task.startsAt() + OLD_TASK_TIMEOUT
+                && branch.store.tasks().stream()
+                        .filter(old -> old.id().equals(awaited) && old.runs())
+                        .map(old -> branch.store.node(old.node()))
+                        .anyMatch(node -> node != null && !node.isDown());
+    }
+
     private void check(Branch branch, Store.Task task, Store.Service service, Host host) {
         if (host.docker.containers.contains(task)) {
-            world.data.runs(branch, task);
+            if (!host.docker.isStopping(task)) {
+                world.data.runs(branch, task);
+            }
         } else if (service.spec().kind() == Scenario.Service.Kind.ON_FAILURE
                 && host.docker.exited.containsKey(task.id())) {
             branch.store = branch.store.with(
@@ -123,19 +143,16 @@ final class Scheduler {
     private void replace(Branch branch, Store.Task old) {
         Instant now = branch.leader.host.wall();
         moves(old);
+        Store.Node node = branch.store.node(old.node());
+        long delay = node != null && node.isDrained() ? 0 : RESTART_DELAY;
+        String id = world.newId("t");
+        if (node != null && !node.isDown()) {
+            branch.awaited.put(id, old.id());
+        }
         branch.store = branch.store
                 .with((old.ran() ? old : old.in("shutdown", now)).givenUp())
                 .with(new Store.Task(
-                        world.newId("t"),
-                        old.service(),
-                        old.slot(),
-                        "",
-                        true,
-                        "pending",
-                        now,
-                        now,
-                        movedAt + RESTART_DELAY,
-                        false));
+                        id, old.service(), old.slot(), "", true, "pending", now, now, movedAt + delay, false));
     }
 
     private void moves(Store.Task task) {

@@ -58,7 +58,10 @@ public final class Shrinker {
         }
         for (int i = 0; i < s.faults().size(); i++) {
             Fault fault = s.faults().get(i);
-            if (fault.lasts() != Fault.FOR_GOOD) {
+            // A pause can't be mended before its time.
+            if (fault.lasts() != Fault.FOR_GOOD
+                    && fault.kind() != Fault.Kind.PAUSE
+                    && fault.kind() != Fault.Kind.SUSPEND) {
                 List<Fault> changed = new ArrayList<>(s.faults());
                 changed.set(i, fault.lasting(Fault.FOR_GOOD));
                 found.add(s.withFaults(changed));

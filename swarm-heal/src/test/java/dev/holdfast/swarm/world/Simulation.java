@@ -1,9 +1,11 @@
 package dev.holdfast.swarm.world;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -28,6 +30,12 @@ final class Simulation implements AutoCloseable {
     /** How long healing may take when nothing happens any more: every pause there is, one after the other, milliseconds. */
     private static final long HEALED_WITHIN = 20 * 60_000;
 
+    /** An agent that has used up a limit goes on after an hour, milliseconds. */
+    private static final long LIMITS_END_WITHIN = 65 * 60_000;
+
+    /** For how long an agent may keep a world going in which nothing is wrong, milliseconds. */
+    private static final long MAX_BUSY = 5 * 60_000;
+
     static final long LONG_AGO = -Duration.ofDays(9).toMillis();
 
     final Scenario scenario;
@@ -42,7 +50,11 @@ final class Simulation implements AutoCloseable {
     final ForceJudge forces;
     final CallJudge calls;
     final DataJudge data;
+    final EndJudge end;
     long rounds;
+
+    /** The ids of the tasks that an operator's force has stopped. */
+    final Set<String> stoppedByHand = new HashSet<>();
 
     /** When a fault last began. */
     long faultAt = LONG_AGO;
@@ -50,7 +62,11 @@ final class Simulation implements AutoCloseable {
     private final List<Fault> lasting = new ArrayList<>();
     private final StringBuilder story;
     private final Set<Excuse> excuses = EnumSet.noneOf(Excuse.class);
+    private final Set<Harm.Kind> damage = EnumSet.noneOf(Harm.Kind.class);
+    private final Store backup;
     private Harm harm;
+    private long lastFaultAt = 30_000;
+    private boolean mended;
     private long stirredAt;
     private int ids;
 
@@ -74,49 +90,66 @@ final class Simulation implements AutoCloseable {
         this.forces = new ForceJudge(this, patience);
         this.calls = new CallJudge(this);
         this.data = new DataJudge(this);
+        this.end = new EndJudge(this);
+        this.backup = host(1).docker.copy;
     }
 
-    /** Plays it until nothing is left to do, or too much time has passed, or harm was done. {@return the harm, null if there is none} */
+    /**
+     * Plays the faults until the world is at rest, and judges it. Then mends the faults that are left, and does the same again.
+     *
+     * @return the first harm without an excuse; null if there is none
+     */
     Harm play() {
-        hosts.forEach(h -> h.set(lasting));
-        second();
-        long end = 30_000;
         for (Fault fault : scenario.faults()) {
             long from = fault.at() * 1000L;
             time.at(from, () -> begins(fault));
-            end = Math.max(end, from);
+            lastFaultAt = Math.max(lastFaultAt, from);
             if (fault.lasts() < Fault.FOR_GOOD) {
                 time.at(from + fault.lasts() * 1000L, () -> ends(fault));
-                end = Math.max(end, from + fault.lasts() * 1000L);
+                lastFaultAt = Math.max(lastFaultAt, from + fault.lasts() * 1000L);
             }
         }
-        long last = end;
+        hosts.forEach(h -> h.set(lasting));
+        second();
         try {
-            time.runWhile(5000, () -> harm == null && (time.now() < last || isRestless(time.now() - last)));
+            time.runWhile(5000, this::goesOn);
         } catch (AssertionError e) {
             blame(Harm.Kind.EXCEPTION, Throwables.getStackTrace(e));
-        }
-        Harm left = unfinished();
-        if (left != null) {
-            blame(left.kind(), left.text());
         }
         return harm;
     }
 
-    private boolean isRestless(long sinceLastFault) {
-        long quiet = time.now() - stirredAt;
-        if (quiet >= HEALED_WITHIN || sinceLastFault >= 4 * HEALED_WITHIN) {
-            return false;
+    private boolean goesOn() {
+        if (harm != null || time.now() <= lastFaultAt) {
+            return harm == null;
         }
-        return quiet < SETTLED
-                || (quiet < QUIET && engines.stream().anyMatch(engine -> engine.listens() && !engine.isLed()))
-                || unfinished() != null
-                || hosts.stream().anyMatch(host -> host.isAttended() && host.process.agent.isBusy());
+        mended = lasting.isEmpty();
+        if (isRestless(time.now() - lastFaultAt)) {
+            return true;
+        }
+        end.judge(mended).forEach(this::judge);
+        List.copyOf(lasting).forEach(this::ends);
+        lastFaultAt = time.now();
+        return harm == null && !mended;
     }
 
-    private Harm unfinished() {
-        Harm unhealed = forces.unhealed();
-        return unhealed == null ? calls.unfinished() : unhealed;
+    private boolean isRestless(long sinceLastFault) {
+        long quiet = time.now() - stirredAt;
+        if (sinceLastFault >= LIMITS_END_WITHIN + HEALED_WITHIN) {
+            return false;
+        }
+        if (quiet < SETTLED
+                || (quiet < QUIET && engines.stream().anyMatch(engine -> engine.listens() && !engine.isLed()))) {
+            return true;
+        }
+        if (end.judge(mended).stream().anyMatch(found -> found.excuse() == null)) {
+            if (hosts.stream().anyMatch(host -> host.refuses(Reason.LIMIT_REACHED))) {
+                stir();
+            }
+            return quiet < HEALED_WITHIN;
+        }
+        return sinceLastFault < MAX_BUSY
+                && hosts.stream().anyMatch(host -> host.isAttended() && host.process.agent.isBusy());
     }
 
     /** Something has happened that agents may answer. */
@@ -125,16 +158,43 @@ final class Simulation implements AutoCloseable {
     }
 
     void blame(Harm.Kind kind, String text) {
-        if (harm == null) {
-            harm = new Harm(kind, text);
-            tell(kind, text);
+        judge(new Harm(kind, text, null));
+    }
+
+    /** Ends the world with this harm, or counts its excuse. */
+    void judge(Harm found) {
+        damage.add(found.kind());
+        if (found.excuse() != null) {
+            excuses.add(found.excuse());
+            tell(found, "(excused: " + found.excuse() + ")");
+        } else if (harm == null) {
+            harm = found;
+            tell(found.kind(), found.text());
         }
     }
 
-    void excuse(Excuse excuse) {
-        if (excuses.add(excuse)) {
-            tell("excused:", excuse.name());
+    /** {@return the kinds of all harms so far, with or without an excuse} */
+    Set<Harm.Kind> damage() {
+        return damage;
+    }
+
+    /** {@return whether only a firewall keeps the first host from connecting to the second} */
+    boolean isBehindFirewall(Host from, Host to) {
+        if (from.reaches(to)
+                || to.has(Fault.Kind.POWER)
+                || to.isPaused()
+                || lasting.stream().noneMatch(fault -> fault.kind() == Fault.Kind.FIREWALL)) {
+            return false;
         }
+        Networks open = new Networks(scenario.networks(), scenario.hosts());
+        open.set(lasting.stream()
+                .filter(fault -> fault.kind() != Fault.Kind.FIREWALL)
+                .toList());
+        return open.linked(scenario.swarm(), from.id, to.id);
+    }
+
+    boolean isSplit() {
+        return lasting.stream().anyMatch(fault -> fault.kind() == Fault.Kind.SPLIT);
     }
 
     Set<Excuse> excuses() {
@@ -200,7 +260,27 @@ final class Simulation implements AutoCloseable {
                 }
             }
             case BY_HAND -> forceByHand(host(fault.host()).docker);
+            case DRAIN -> drainByHand(host(fault.host()));
+            case RESTORED -> host(fault.host()).docker.copy = backup;
+            case HEAL_NOW -> {
+                AgentProcess process = host(fault.host()).process;
+                process.start(process.agent::healNow);
+            }
             default -> {}
+        }
+    }
+
+    private void drainByHand(Host host) {
+        Branch branch = host.docker.branch;
+        Store.Node node = branch.store.node(host.docker.nodeId);
+        if (host.docker.session
+                && branch.leader != null
+                && raft.commits(branch.leader)
+                && node != null
+                && !node.isDrained()) {
+            branch.store = branch.store.with(node.withLabel(Store.Node.OPERATOR_DRAIN, true));
+            branch.drained.add(host);
+            data.drainedByOperator(host);
         }
     }
 
@@ -211,7 +291,7 @@ final class Simulation implements AutoCloseable {
                 && branch.leader != engine
                 && Bits.count(raft.quorum(branch)) > branch.store.quorum()) {
             engine.leave();
-            engine.join(branch, true);
+            engine.join(branch, true, branch.drained.contains(engine.host));
             engine.standaloneAttached = true;
             branch.store = branch.store.with(branch.store.node(engine.nodeId).withLabel(Store.Node.OWN, true));
         }
@@ -220,8 +300,9 @@ final class Simulation implements AutoCloseable {
     private void forceByHand(Docker engine) {
         if (engine.listens()
                 && networks.linked(scenario.swarm(), engine.host.id, 0)
-                && engines.stream().noneMatch(any -> any.forcing || any.stopped || any.leader() != null)) {
+                && engines.stream().noneMatch(any -> any.forcing || any.leader() != null)) {
             forces.byHand(engine.host);
+            engine.containers.forEach(task -> stoppedByHand.add(task.id()));
             engine.force(between(1, 9), true, false);
         }
     }
@@ -243,6 +324,7 @@ final class Simulation implements AutoCloseable {
         addresses();
         forces.second();
         data.second();
+        end.second();
         for (Host host : hosts) {
             if (host.isAttended()) {
                 host.process.agent.second();

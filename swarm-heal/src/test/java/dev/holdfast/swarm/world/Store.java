@@ -26,6 +26,9 @@ record Store(long index, List<Node> nodes, List<Service> services, List<Task> ta
         /** A label of the user's, which every node has at first. */
         static final String OWN = "rack";
 
+        /** Stands for the availability {@code drain} that an operator has set. */
+        static final String OPERATOR_DRAIN = "operator-drain";
+
         Node withLabel(String label, boolean has) {
             Set<String> changed = new HashSet<>(labels);
             if (has) {
@@ -37,6 +40,14 @@ record Store(long index, List<Node> nodes, List<Service> services, List<Task> ta
         }
 
         boolean isDrained() {
+            return isDrainedByHoldfast() || isDrainedByOperator();
+        }
+
+        boolean isDrainedByOperator() {
+            return labels.contains(OPERATOR_DRAIN);
+        }
+
+        boolean isDrainedByHoldfast() {
             return labels.contains(SwarmNode.DRAINED);
         }
 
@@ -115,6 +126,10 @@ record Store(long index, List<Node> nodes, List<Service> services, List<Task> ta
                     id, service, slot, node, wanted, changed, created, now, startsAt, ran || changed.equals("running"));
         }
 
+        boolean sharesSlotWith(Task other) {
+            return service == other.service && slot == other.slot;
+        }
+
         boolean runs() {
             return state.equals("running");
         }
@@ -173,8 +188,9 @@ record Store(long index, List<Node> nodes, List<Service> services, List<Task> ta
         return new Store(index + 1, nodes, put(services, written, Service::id), tasks, hasConfig);
     }
 
+    /** The config comes with a deploy, which writes many raft entries. */
     Store withConfig() {
-        return new Store(index + 1, nodes, services, tasks, true);
+        return new Store(index + 30, nodes, services, tasks, true);
     }
 
     Store with(Task task) {

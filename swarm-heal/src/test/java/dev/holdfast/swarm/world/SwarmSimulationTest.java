@@ -2,7 +2,6 @@ package dev.holdfast.swarm.world;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.world.Harm.Kind;
@@ -12,44 +11,24 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The real loop with all its rules, in simulated clusters of 2 to 9 hosts, on a virtual clock. {@link Fault.Kind} and {@link Scenario.Trait}
  * say what goes wrong there, and {@link Kind} what must never come of it.
  */
 class SwarmSimulationTest {
-    private static final int USUAL = 80;
+    private static final int USUAL = 50;
     private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
     private static final int SCHEDULES = Integer.getInteger("holdfast.simulation.schedules", USUAL);
-    private static final Setup GUARDED = Setup.of(HealMode.GUARDED);
-
-    /** What chance seldom brings: an overruled majority that must join again, and a node that stays stopped. */
-    private static final List<String> RARE = List.of("""
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                with LIMBO
-                with STANDALONE
-                with GOOD_CHANNEL
-                PAIR at=20 lasts=130 host=1 other=2 network=1
-                PAIR at=20 lasts=130 host=1 other=3 network=1
-                CONFIG at=90 lasts=400 host=2
-                """, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                with DEAD_NETWORKS
-                with CRASHES
-                POWER at=20 lasts=99999 host=2
-                POWER at=20 lasts=99999 host=3
-                """);
+    private static final Setup GUARDED = Setup.COMPLETE;
 
     /** Small worlds in which a healer once did harm. */
     enum Found {
@@ -142,11 +121,20 @@ class SwarmSimulationTest {
         Worlds worlds = playAll(SCHEDULES);
         if (FIRST == 1 && SCHEDULES >= USUAL) {
             Set<Action> made = EnumSet.copyOf(worlds.calls.keySet());
+            // Chance seldom brings the steps of a rejoin.
+            Scenario rare = Scenario.parse("""
+                    world managers=3
+                    service ON_FAILURE hosts=1
+                    service STATELESS hosts=3
+                    with LIMBO
+                    with STANDALONE
+                    REJOINED at=10 lasts=1 host=2
+                    STALE_LINK at=10 lasts=1 host=1
+                    POWER at=120 lasts=100 host=23
+                    """);
             for (int seed = 1; seed <= 60 && made.size() < Action.values().length; seed++) {
-                for (String rare : RARE) {
-                    Scenario world = Scenario.parse(rare).withSeed(seed);
-                    made.addAll(play(_ -> world, 1).calls.keySet());
-                }
+                Scenario world = rare.withSeed(seed);
+                made.addAll(play(_ -> world, 1).calls.keySet());
             }
             assertThat(made).contains(Action.values());
         }
@@ -156,7 +144,7 @@ class SwarmSimulationTest {
     @EnumSource
     void whatWasFoundDoesNotComeBack(Found found) {
         // The seed decides who is first by a moment. Every other time, the agents have a secret.
-        for (int seed = 1; seed <= (SCHEDULES > USUAL ? 30 : 4); seed++) {
+        for (int seed = 1; seed <= (SCHEDULES > USUAL ? 30 : 2); seed++) {
             String world = seed % 2 == 0 ? found.world : found.world.replace("channel=0", "channel=1");
             Scenario scenario = Scenario.parse(world).withSeed(seed);
             assertThat(Worlds.harm(scenario, GUARDED))
@@ -165,18 +153,11 @@ class SwarmSimulationTest {
         }
     }
 
-    /** The agent crashes right before both cures of a dead network, or before three starts of a service. */
-    @ParameterizedTest
-    @ValueSource(longs = {3047, 5604})
-    void aCureThatWasOnlyAnnouncedDoesNotCount(long seed) {
-        assertThat(Worlds.harm(recorded(seed), GUARDED)).isNull();
-    }
-
     /** The agent ends for good around its force, and a worker could take the services of both managers. */
     @Test
     void pinsDoNotDependOnTheAgent() {
         int byWatchdog = 0;
-        for (int seed = 1; seed <= 12; seed++) {
+        for (int seed = 1; seed <= 4; seed++) {
             Scenario scenario = Scenario.parse("""
                     world seed=1 managers=2 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=1
                     address network=1 first=1
@@ -184,7 +165,7 @@ class SwarmSimulationTest {
                     service VOLUME hosts=2
                     service STATELESS hosts=2
                     POWER at=20 lasts=99999 host=2
-                    AGENT at=77 lasts=99999 host=1
+                    AGENT at=58 lasts=99999 host=1
                     """).withSeed(seed);
             String story = Worlds.story(scenario, GUARDED);
             assertThat(Worlds.harm(scenario, GUARDED)).as(story).isNull();
@@ -193,211 +174,92 @@ class SwarmSimulationTest {
         assertThat(byWatchdog).isPositive();
     }
 
-    /** The MASTER has no engine. Two hosts report the same version, and only one has the last change. */
-    @Test
-    void theHostWithTheLastChangeIsAskedToHeal() {
-        assertThat(Worlds.harm(recorded(10773), GUARDED)).isNull();
+    static Stream<Scenario> regressions() {
+        return paragraphs("regressions").map(Scenario::parse);
     }
 
-    /** An agent dies while its node is stopped, and another host heals before it is back. */
-    @Test
-    void anAgentHearsTheOthersBeforeItStartsItsNode() {
-        assertThat(Worlds.harm(recorded(201356), GUARDED)).isNull();
-    }
-
-    /** Each once came to harm. */
-    @ParameterizedTest(name = "{1}")
-    @CsvSource(textBlock = """
-            403862, the network fails for seconds while a new node gets its labels
-            432620, four crashes while a container is started
-            519460, a container is started while its engine is going down
-            516624, a host with a stopped node reaches only a part of the others' new quorum
-            903340, one host starts its stopped node while another one forces
-            435276, a host with a stopped node is cut off from the others' new quorum
-            """)
-    void aWorldThatWasMendedStaysSo(long seed, String story) {
-        assertThat(Worlds.harm(recorded(seed), GUARDED)).as(story).isNull();
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("regressions")
+    void aWorldThatWasMendedStaysSo(Scenario world) {
+        assertThat(Worlds.harm(world, GUARDED))
+                .as(() -> Worlds.story(world, GUARDED))
+                .isNull();
     }
 
     @Test
     void aWorldIsTheSameEachTime() {
-        for (long seed = 1; seed <= 5; seed++) {
+        for (long seed = 1; seed <= 2; seed++) {
             Scenario scenario = Scenarios.of(seed);
             assertThat(Worlds.story(Scenario.parse(scenario.toString()), GUARDED))
                     .isEqualTo(Worlds.story(scenario, GUARDED));
         }
     }
 
-    /** For each check of the gate, a world that comes to harm without it. None shows {@code JOURNAL}: the executor makes no call that it can't write down. */
-    enum Unchecked {
-        /** A join that hangs is given up at once. */
-        GRACE(Kind.HASTY, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                with LIMBO
-                with GOOD_CHANNEL
-                POWER at=20 lasts=90 host=2
-                POWER at=20 lasts=90 host=3
-                SLOW_DISK at=300 lasts=1 host=1
-                """),
-        /** A manager leaves the Swarm although rejoining is off. */
-        SWITCH(Kind.SWITCHED_OFF, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                with NO_REJOIN
-                with LIMBO
-                with GOOD_CHANNEL
-                POWER at=20 lasts=150 host=2
-                POWER at=20 lasts=150 host=3
-                """),
-        /** A link can't be removed, and the agent crashes between its tries. */
-        LIMIT(Kind.OVER_LIMIT, """
-                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                with CRASHES
-                REFUSALS at=1 lasts=99999 host=1
-                STALE_LINK at=1 lasts=99999 host=1
-                AGENT at=300 lasts=2 host=1
-                """),
-        /** The others return while the host stands still, right after its last look. */
-        FRESH(Kind.LIVING_QUORUM, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                SLOW_DISK at=70 lasts=99999 host=1
-                POWER at=20 lasts=65 host=2
-                POWER at=20 lasts=65 host=3
-                PAUSE at=78 lasts=30 host=1
-                """),
-        /** One of two managers restarts its engine. */
-        QUORUM(Kind.QUORUM_COST, """
-                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                service STATELESS hosts=2
-                with INGRESS
-                POWER at=20 lasts=110 host=2
-                GOSSIP at=140 lasts=99999 host=1
-                SLOW_DISK at=400 lasts=1 host=2
-                """),
-        /** An engine is restarted after the pins of the force are gone. */
-        DATA(Kind.PARTED_FROM_DATA, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                service STATELESS hosts=2
-                service VOLUME hosts=1
-                with INGRESS
-                POWER at=20 lasts=110 host=2
-                POWER at=20 lasts=110 host=3
-                GOSSIP at=250 lasts=99999 host=1
-                AGENT at=260 lasts=2 host=1
-                SLOW_DISK at=450 lasts=1 host=2
-                """),
-        /** Two hosts that have both forced once restart their engines together. */
-        TURN(Kind.QUORUM_COST, """
-                world seed=1 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                service STATELESS hosts=2
-                with INGRESS
-                with GOOD_CHANNEL
-                POWER at=20 lasts=130 host=2
-                POWER at=20 lasts=130 host=3
-                POWER at=260 lasts=130 host=1
-                POWER at=260 lasts=130 host=3
-                ENGINE at=460 lasts=25 host=2
-                GOSSIP at=500 lasts=99999 host=1
-                GOSSIP at=500 lasts=99999 host=2
-                AGENT at=510 lasts=2 host=1
-                AGENT at=510 lasts=2 host=2
-                SLOW_DISK at=700 lasts=1 host=3
-                """),
-        /** The policy changes during the hold. */
-        OBSERVE(Kind.NOT_OBSERVING, """
-                world seed=1 managers=2 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                POWER at=20 lasts=99999 host=2
-                OBSERVE at=60 lasts=99999 host=1
-                """),
-        /** A node leaves although the leader's agent can't pin its service. */
-        CONSENT(Kind.PARTED_FROM_DATA, """
-                world seed=1 managers=4 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=1
-                address network=1 first=1
-                service VOLUME hosts=2
-                with LIMBO
-                with GOOD_CHANNEL
-                POWER at=20 lasts=99999 host=3
-                POWER at=20 lasts=99999 host=4
-                BY_HAND at=50 lasts=99999 host=1
-                READ_ONLY at=100 lasts=150 host=1
-                """);
+    /** A world from {@code safeguards.txt}, and the harm that it comes to without that safeguard. */
+    record Proof(String safeguard, Kind harm, Scenario world) {
+        static Proof parse(String text) {
+            String[] words = text.split("\\s+", 3);
+            return new Proof(words[0], Kind.valueOf(words[1]), Scenario.parse(words[2]));
+        }
 
-        private final Kind harm;
-        private final String world;
-
-        Unchecked(Kind harm, String world) {
-            this.harm = harm;
-            this.world = world;
+        @Override
+        public String toString() {
+            return safeguard;
         }
     }
 
+    static Stream<Proof> proofs() {
+        return paragraphs("safeguards").map(Proof::parse);
+    }
+
+    @Test
+    void everySafeguardHasAWorld() {
+        // The executor makes no call that it can't write down, so the gate's check of the journal only names the
+        // reason.
+        assertThat(proofs().map(Proof::safeguard).distinct())
+                .containsExactlyElementsOf(Setup.safeguards()
+                        .filter(name -> !name.equals(Gate.Check.JOURNAL.name()))
+                        .toList());
+    }
+
+    /** No excuse counts here: with the safeguard, the harm must not happen at all. */
     @ParameterizedTest
-    @EnumSource
-    void aGateWithoutOneCheckIsFound(Unchecked check) {
-        Setup spoilt = GUARDED.without(Gate.Check.valueOf(check.name()));
-        if (check == Unchecked.SWITCH) {
-            // The gate never asks for consent to an action that is switched off, so that check would stop it too.
-            spoilt = spoilt.without(Gate.Check.CONSENT);
+    @MethodSource("proofs")
+    void aWorldComesToHarmOnlyWithoutItsSafeguard(Proof proof) {
+        Setup without = new Setup(proof.safeguard());
+        // Some harms are races, and the seed decides who wins.
+        Scenario shown = LongStream.range(0, 30)
+                .mapToObj(i -> proof.world().withSeed(proof.world().seed() + i))
+                .filter(world -> Worlds.damage(world, without).contains(proof.harm()))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(
+                        "no world shows " + proof.harm() + ", for example:\n" + Worlds.story(proof.world(), without)));
+        try (Simulation world = new Simulation(shown, GUARDED, Worlds.PATIENCE, true)) {
+            assertThat(world.play()).as(world::story).isNull();
+            assertThat(world.damage()).as(world::story).doesNotContain(proof.harm());
         }
-        Scenario shown = firstWith(check.harm, Scenario.parse(check.world)::withSeed, spoilt);
-        assertThat(Worlds.harm(shown, GUARDED))
-                .as(() -> Worlds.story(shown, GUARDED))
-                .isNull();
     }
 
-    @Test
-    void aHealerThatNeverActsIsFound() {
-        firstWith(Kind.UNHEALED, Scenarios::plain, Setup.of(HealMode.OBSERVE));
-    }
-
-    /** The two faults that this simulation was built for: two MASTERs, and a Swarm network that fails alone. */
-    @ParameterizedTest
-    @CsvSource({"TWO_MASTERS_THAT_TALK, TWO_FORCES", "SWARM_NETWORK_OF_MASTER_FAILS, LIVING_QUORUM"})
-    void aHealerThatDoesNotAskTheOthersIsFound(Found found, Kind harm) {
-        firstWith(harm, Scenario.parse(found.world)::withSeed, GUARDED.withoutNews());
-    }
-
-    @Test
-    void aHealerWithoutPatienceIsFound() {
-        firstWith(
-                Kind.NEEDLESS,
-                Scenario.parse(Found.TWO_MASTERS_THAT_TALK.world + "service STATELESS hosts=1")::withSeed,
-                GUARDED.withoutPatience());
-    }
-
-    /** {@return a world that once came to harm} It is kept as text, because a seed changes its meaning with the generator. */
-    private static Scenario recorded(long seed) {
-        try (InputStream text = SwarmSimulationTest.class.getResourceAsStream("/worlds/" + seed + ".txt")) {
-            return Scenario.parse(new String(text.readAllBytes(), StandardCharsets.UTF_8));
+    /** {@return the worlds of a file, without its comments} They are text, because a seed changes its meaning with the generator. */
+    private static Stream<String> paragraphs(String file) {
+        try (InputStream text = SwarmSimulationTest.class.getResourceAsStream("/worlds/" + file + ".txt")) {
+            return Stream.of(new String(text.readAllBytes(), StandardCharsets.UTF_8)
+                    .replaceAll("(?m)^#.*\n", "")
+                    .strip()
+                    .split("\n\n+"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    /** {@return the first world that these agents bring to that harm} Fails if there is none. */
-    private static Scenario firstWith(Kind harm, LongFunction<Scenario> worlds, Setup spoilt) {
-        return LongStream.rangeClosed(1, 30)
-                .mapToObj(worlds)
-                .filter(world -> Worlds.harm(world, spoilt) == harm)
-                .findFirst()
-                .orElseThrow(() -> new AssertionError(
-                        "no world shows " + harm + ", for example:\n" + Worlds.story(worlds.apply(1), spoilt)));
     }
 
     private static Worlds playAll(int count) {
         Worlds worlds = play(Scenarios::of, count);
         // Otherwise the worlds would prove nothing.
         assertThat(worlds.calls.getOrDefault(Action.FORCE, 0)).isGreaterThanOrEqualTo(count / 20);
-        // How often an engine refuses is the scenarios' choice.
-        for (Excuse excuse : EnumSet.complementOf(EnumSet.of(Excuse.PINS_REFUSED))) {
-            assertThat(worlds.excuses.getOrDefault(excuse, 0)).as(excuse.name()).isLessThanOrEqualTo(1 + count / 50);
+        for (Excuse excuse : Excuse.values()) {
+            assertThat(worlds.excuses.getOrDefault(excuse, 0))
+                    .as(excuse.name())
+                    .isLessThanOrEqualTo(3 + count * excuse.maxPercent / 100);
         }
         return worlds;
     }

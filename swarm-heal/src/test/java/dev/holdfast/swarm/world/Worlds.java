@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 
 /** Plays many worlds and sums them up. */
 final class Worlds {
@@ -27,7 +29,9 @@ final class Worlds {
     private long seconds;
     private long rounds;
 
-    private Worlds() {}
+    private Worlds() {
+        Stream.of(Excuse.values()).forEach(excuse -> excuses.put(excuse, 0));
+    }
 
     /** Plays the worlds of some seeds. Prints its progress, and each seed that comes to harm. */
     static Worlds play(long first, int count, LongFunction<Scenario> scenarios, HealerOnHost.Setup agents) {
@@ -38,11 +42,11 @@ final class Worlds {
                 all.add(world);
                 if (harm != null) {
                     all.harmed.add(world.scenario);
-                    System.out.printf("%s: seed %d: %s%n", agents.mode().label(), seed, harm);
+                    System.out.printf("seed %d: %s%n", seed, harm);
                 }
             }
             if (all.played % PROGRESS_EVERY == 0 || all.played == count) {
-                System.out.println(agents.mode().label() + ": " + all);
+                System.out.println(all);
             }
         }
         return all;
@@ -61,6 +65,14 @@ final class Worlds {
         try (Simulation world = new Simulation(scenario, agents, PATIENCE, false)) {
             Harm harm = world.play();
             return harm == null ? null : harm.kind();
+        }
+    }
+
+    /** {@return the kinds of all harms in one world, also of those with an excuse} */
+    static Set<Harm.Kind> damage(Scenario scenario, Agent.Starter agents) {
+        try (Simulation world = new Simulation(scenario, agents, PATIENCE, false)) {
+            var _ = world.play();
+            return world.damage();
         }
     }
 

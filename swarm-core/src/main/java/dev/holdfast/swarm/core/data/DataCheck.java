@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.data;
 
 import dev.holdfast.swarm.core.cluster.Excerpt;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -47,10 +46,9 @@ public final class DataCheck {
         if (!movesTasks(wish.action()) || wish.action() == Action.LEAVE || wish.reason() == Reason.ORDERED) {
             return null;
         }
-        if (wish.action() == Action.FORCE && world.engine().is(SwarmState.NO_LEADER)) {
-            return ofForce(world);
-        }
+
         if (!world.hasLeader()) {
+            // A force has its own condition for data.
             // A stuck node runs no tasks, and a worker restarts only after a manager has drained it.
             return null;
         }

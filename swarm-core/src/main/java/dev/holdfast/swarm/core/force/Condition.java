@@ -5,7 +5,7 @@ import dev.holdfast.swarm.core.world.World;
 import org.jspecify.annotations.Nullable;
 
 /** Something that must hold before a new cluster is forced. Pure: the same world gives the same answer. */
-interface Condition {
+public interface Condition {
 
     /** {@return what must hold, as a sentence for display} */
     String sentence();

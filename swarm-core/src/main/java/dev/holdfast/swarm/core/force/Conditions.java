@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class Conditions {
 
     /** In the order in which they are checked. */
-    private static final List<Condition> ALL = List.of(
+    public static final List<Condition> ALL = List.of(
             new HostIsMaster(),
             new NoManualRepairNeeded(),
             new LeaderLost(),
@@ -43,7 +43,6 @@ public final class Conditions {
             new AttemptsLeft(),
             new HoldElapsed(),
             new OthersHadTimeToBoot(),
-            new ProbesAreFresh(),
             new NoQuorumAlive(),
             new NoManagerHidden(),
             new ManagersAreStable(),
@@ -66,8 +65,8 @@ public final class Conditions {
     public record Checked(String sentence, @Nullable Plan objection) {}
 
     /** {@return the plan for this moment} Pure: the same world gives the same plan. */
-    public static Plan decide(World world) {
-        for (Condition condition : ALL) {
+    public static Plan decide(List<Condition> conditions, World world) {
+        for (Condition condition : conditions) {
             Plan objection = condition.objection(world);
             if (objection != null) {
                 return objection;
@@ -80,16 +79,16 @@ public final class Conditions {
      * {@return the plan for an operator's order to heal} The order overrides delays and precautions, but not conditions
      * that prevent damage. If broken managers still answer, the operator must stop Docker on them.
      */
-    public static Plan order(World world) {
+    public static Plan order(List<Condition> conditions, World world) {
         String overruled = overruled(world).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
         String why = evidence(world) + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
-        return objections(world, condition -> !(condition instanceof OverridableCondition))
+        return objections(conditions, world, condition -> !(condition instanceof OverridableCondition))
                 .findFirst()
                 .orElseGet(() -> force(world, Reason.ORDERED, why));
     }
 
-    private static Stream<Plan> objections(World world, Predicate<Condition> asked) {
-        return ALL.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(world)));
+    private static Stream<Plan> objections(List<Condition> conditions, World world, Predicate<Condition> asked) {
+        return conditions.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(world)));
     }
 
     /** {@return what an order would override now; empty if a force is due anyway} */
@@ -97,6 +96,7 @@ public final class Conditions {
         // Two further conditions demand less of an order than of the agent.
         World unordered = world.after(new Observation.Ordered(Order.NONE));
         return objections(
+                        ALL,
                         unordered,
                         condition -> condition instanceof OverridableCondition || condition.objection(world) == null)
                 .toList();

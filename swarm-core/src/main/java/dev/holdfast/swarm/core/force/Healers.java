@@ -124,8 +124,9 @@ public final class Healers {
 
     /** The agent that is asked may not see what hides the managers here. */
     private static boolean mayHaveLeader(World world) {
-        return Stream.of(new NobodySeesLeader(), new ProbesAreFresh(), new NoManagerHidden())
-                .anyMatch(condition -> condition.objection(world) != null);
+        return !world.knows(Evidence.needs(world))
+                || Stream.of(new NobodySeesLeader(), new NoManagerHidden())
+                        .anyMatch(condition -> condition.objection(world) != null);
     }
 
     public static Question.Ask request(AgentReport other) {

@@ -47,6 +47,9 @@ final class NoQuorumAlive implements Condition {
 
     @Override
     public @Nullable Plan objection(World world) {
+        if (!world.knows(Evidence.needs(world))) {
+            return new Plan.Wait(Reason.STALE_EVIDENCE, "the other managers were not asked yet", world.now());
+        }
 
         List<Manager> others = world.membership().others();
         if (others.isEmpty()) {

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  * Turns the wish of a rule into a plan. It is asked in each round, and again after the journal line, right before the call. Pure.
  *
  * @param checks all of them, except in the tests that show why each is there
+ * @param wishes asks a rule what it wants; the same tests leave out a rule or a condition here
  */
-public record Gate(List<Check> checks) {
+public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
 
     public static final Gate ALL = new Gate(List.of(Check.values()));
 
@@ -45,6 +47,10 @@ public record Gate(List<Check> checks) {
     /** What must pass before others are asked for their consent. The rest are short delays. */
     private static final Gate BEFORE_ASKING =
             new Gate(List.copyOf(EnumSet.complementOf(EnumSet.of(Check.FRESH, Check.TURN, Check.CONSENT))));
+
+    public Gate(List<Check> checks) {
+        this(checks, Rule::decide);
+    }
 
     /** The checks, in their order. */
     public enum Check {
@@ -72,7 +78,7 @@ public record Gate(List<Check> checks) {
 
     /** {@return what a rule wants, if that may be done now; otherwise why not} */
     public Plan decide(Rule rule, World world) {
-        Plan wish = rule.decide(world);
+        Plan wish = wishes.apply(rule, world);
         return wish instanceof Plan.Act act ? admit(act, rule, world) : wish;
     }
 

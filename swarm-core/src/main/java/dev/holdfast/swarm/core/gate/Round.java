@@ -36,7 +36,7 @@ public record Round(World world, Map<Rules, Plan> plans, List<Plan.Act> wishes, 
         all.addAll(AddressPolicy.needs(world));
         for (Rules rule : Rules.values()) {
             try {
-                Plan plan = rule.decide(world);
+                Plan plan = gate.wishes().apply(rule, world);
                 if (plan instanceof Plan.Act wish) {
                     wishes.add(wish);
                     all.addAll(Gate.needs(wish, rule, world));

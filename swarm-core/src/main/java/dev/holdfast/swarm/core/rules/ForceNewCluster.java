@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.force.Condition;
 import dev.holdfast.swarm.core.force.Conditions;
 import dev.holdfast.swarm.core.force.Evidence;
 import dev.holdfast.swarm.core.force.Healers;
@@ -14,15 +15,15 @@ import java.util.List;
 import java.util.Optional;
 
 /** Makes this node the only manager if the quorum is lost for good, or asks the host that should. */
-final class ForceNewCluster implements Rule {
+public record ForceNewCluster(List<Condition> conditions) implements Rule {
     @Override
     public Plan decide(World world) {
         if (world.timers().order() == Order.HEAL) {
-            return Conditions.order(world);
+            return Conditions.order(conditions, world);
         }
         return Healers.deputy(world)
                 .map(deputy -> Healers.answerOf(deputy, Reason.OTHER_HOST_HEALS, world))
-                .orElseGet(() -> Conditions.decide(world));
+                .orElseGet(() -> Conditions.decide(conditions, world));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.force.Conditions;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.world.Need;
@@ -15,7 +16,7 @@ public enum Rules implements LabelledEnum, Rule {
     PIN(new Pin()),
 
     // The quorum.
-    FORCE(new ForceNewCluster()),
+    FORCE(new ForceNewCluster(Conditions.ALL)),
 
     // The recovery from a force.
     RECOVER(new Recover()),

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -90,7 +91,19 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
         return entry.result() == Result.SUCCESS
                 || world.engine().leadsAlone()
                 || isStuck()
-                || steps.last(Action.DRAIN).isPresent();
+                || steps.last(Action.DRAIN).isPresent()
+                || hasWorkedUnseen();
+    }
+
+    /** The other managers may be back before an agent that crashed during its force. A force leaves this node the leader, and ends its tasks. */
+    private boolean hasWorkedUnseen() {
+        return entry.result() == Result.UNKNOWN
+                && world.engine()
+                        .withLeader()
+                        .filter(SwarmSnapshot::selfIsLeader)
+                        .isPresent()
+                && world.value(new Question.Containers()).isPresent()
+                && Collections.disjoint(force.tasks(), StoppedTasks.here(world));
     }
 
     /** {@return whether the force has stopped the node without starting a new one} Only a restart ends that. */

@@ -107,13 +107,16 @@ class ConditionsTest {
                 }),
                 new Story("nothing seen yet", 2, s -> {
                     s.a.restart();
-                    assertThat(Conditions.decide(s.a.world()).reason()).isEqualTo(Reason.FIRST_LOOK);
+                    assertThat(Conditions.decide(Conditions.ALL, s.a.world()).reason())
+                            .isEqualTo(Reason.FIRST_LOOK);
                 }),
                 new Story("the hold ends with what was seen", 2, s -> {
                     s.lose(2).pass(25);
-                    assertThat(Conditions.decide(s.a.scene
-                                            .tick(Duration.ofSeconds(10))
-                                            .world())
+                    assertThat(Conditions.decide(
+                                            Conditions.ALL,
+                                            s.a.scene
+                                                    .tick(Duration.ofSeconds(10))
+                                                    .world())
                                     .reason())
                             .isEqualTo(Reason.HOLD);
                 }),
@@ -133,7 +136,8 @@ class ConditionsTest {
                     s.a.master(false);
                     s.lose(2).pass(40);
                     s.a.order();
-                    assertThat(Conditions.order(s.a.world()).reason()).isEqualTo(Reason.STALE_EVIDENCE);
+                    assertThat(Conditions.order(Conditions.ALL, s.a.world()).reason())
+                            .isEqualTo(Reason.STALE_EVIDENCE);
                 }),
                 new Story("the probes hang", 2, s -> {
                     s.lose(2).a.probesHang = true;
