@@ -44,7 +44,7 @@ final class CallJudge {
         }
     }
 
-    private record Made(Host host, Change change, String subject, long at, AgentProcess by) {}
+    private record Made(Host host, Change change, String subject, long at, AgentProcess by, boolean refused) {}
 
     /** Less what the clocks drift. */
     private static final long HOUR = 3_599_000;
@@ -131,7 +131,7 @@ final class CallJudge {
                 }
             });
         }
-        count(new Made(host, change, subject, world.time.now(), host.process), what);
+        count(new Made(host, change, subject, world.time.now(), host.process, host.has(Fault.Kind.REFUSALS)), what);
         if (costsQuorum(host.docker, change, subject)) {
             world.judge(new Harm(
                     Harm.Kind.QUORUM_COST,
@@ -232,7 +232,11 @@ final class CallJudge {
         };
     }
 
-    boolean hasMade(Host host, Change change) {
-        return made.stream().anyMatch(call -> call.host() == host && call.change() == change);
+    /** {@return whether the engine has refused this change so often that the agent may give up} */
+    boolean wasRefused(Host host, Change change) {
+        return made.stream()
+                        .filter(call -> call.host() == host && call.change() == change && call.refused())
+                        .count()
+                >= 2;
     }
 }

@@ -153,6 +153,7 @@ final class EndJudge {
                     Harm.Kind.OVERLAY_BROKEN,
                     engine + " is cut off from the gossip",
                     Excuse.FORCED_BY_HAND.when(engine.branch.byHand),
+                    gaveUp(host, CallJudge.Change.RESTART),
                     Excuse.SWITCHED_OFF.when(scenario.channel() == 0),
                     Excuse.AGENT_SILENT.when(!host.canAsk(engine.cutOffBy.host)),
                     Excuse.REPLICAS_WITH_DATA.when(
@@ -201,10 +202,11 @@ final class EndJudge {
                     Harm.Kind.SERVICE_DOWN,
                     service.id() + " does not run",
                     Excuse.FORCED_BY_HAND.when(stoppedByHand),
+                    branch.root == null ? null : gaveUp(branch.root.host, CallJudge.Change.REFRESH),
                     able.stream()
                             .filter(engine -> engine.networkDead)
                             .findFirst()
-                            .map(EndJudge::notRestarted)
+                            .map(this::notRestarted)
                             .orElse(null));
         }
     }
@@ -217,10 +219,15 @@ final class EndJudge {
                 .count();
     }
 
-    private static Excuse notRestarted(Docker engine) {
+    private Excuse notRestarted(Docker engine) {
         return Excuse.first(
+                gaveUp(engine.host, CallJudge.Change.RESTART),
                 Excuse.FORCED_BY_HAND.when(engine.forced == Docker.Forced.BY_HAND),
                 Excuse.RESTART_COSTS_QUORUM.when(engine.host.refuses(Reason.WOULD_LOSE_QUORUM)));
+    }
+
+    private Excuse gaveUp(Host host, CallJudge.Change change) {
+        return Excuse.GAVE_UP.when(world.calls.wasRefused(host, change));
     }
 
     private Excuse labelsLeft(Host host) {

@@ -44,6 +44,8 @@ enum Excuse {
     FORCED_BY_HAND(5),
 
     // What an agent leaves to the operator, and says so.
+    /** The engine refused each try of the one call that was needed. */
+    GAVE_UP(2),
     /** A status names the dropped change. */
     CHANGE_NAMED(10),
     /** Replicas have data of their own on several hosts, and no pin can protect it. */

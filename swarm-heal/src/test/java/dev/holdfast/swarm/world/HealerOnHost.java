@@ -279,7 +279,7 @@ final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
 
     /** {@return the agent there, if a message and its answer arrive} */
     private HealerOnHost reach(Host other) {
-        return host.canAsk(other) && (scenario.has(Scenario.Trait.GOOD_CHANNEL) || host.random.nextInt(10) > 0)
+        return host.canAsk(other) && (!world.isLossy() || host.random.nextInt(10) > 0)
                 ? (HealerOnHost) other.process.agent
                 : null;
     }

@@ -193,6 +193,11 @@ final class Simulation implements AutoCloseable {
         return open.linked(scenario.swarm(), from.id, to.id);
     }
 
+    /** {@return whether the channel loses messages} That fault is the last one to be mended. */
+    boolean isLossy() {
+        return !scenario.has(Scenario.Trait.GOOD_CHANNEL) && !(mended && time.now() - lastFaultAt > MAX_BUSY);
+    }
+
     boolean isSplit() {
         return lasting.stream().anyMatch(fault -> fault.kind() == Fault.Kind.SPLIT);
     }

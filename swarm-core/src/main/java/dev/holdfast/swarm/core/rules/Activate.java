@@ -108,12 +108,17 @@ final class Activate implements Rule {
                 .map(SwarmTask::serviceId)
                 .collect(Collectors.toCollection(HashSet::new));
         // Only the node's agent knows of a task that an overruled majority has started there.
+        boolean unreported = false;
         for (AgentReport report : world.heard(Hosts.PRESENT)) {
             if (report.nodeId().equals(node.id()) && report.runningServices() != null) {
                 running.addAll(report.runningServices());
+            } else if (report.nodeId().equals(node.id())) {
+                // The agent lists its tasks only once it has noticed that its old leader is gone.
+                unreported |= report.seesLeader()
+                        && !report.leaderId().equals(world.engine().lastLeaderId());
             }
         }
-        if (running.isEmpty()) {
+        if (running.isEmpty() && !unreported) {
             return Duration.ZERO;
         }
         if (node.id().equals(world.nodeId())) {

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.NodeTimers;
 import dev.holdfast.swarm.core.world.Question;
@@ -100,7 +101,7 @@ public final class OldEntries implements Rule {
 
     private static Plan afterJoin(World world, SwarmSnapshot seen, SwarmNode node) {
         NodeTimers timers = world.timers().nodes();
-        if (!world.role().isMaster() || !timers.wasGoneFor(node, STABLE)) {
+        if (!timers.wasGoneFor(node, STABLE) || !isResponsible(world, seen)) {
             return Plan.allWell();
         }
         // A manager's join leaves such an entry if the leader can't connect back.
@@ -132,6 +133,14 @@ public final class OldEntries implements Rule {
                                 detail + "; copy them with docker node update --label-add, or run docker node rm "
                                         + node.id());
         };
+    }
+
+    /** The leader stands in for a MASTER that is no manager. */
+    private static boolean isResponsible(World world, SwarmSnapshot seen) {
+        return world.role().isMaster()
+                || (seen.selfIsLeader()
+                        && world.agents(Hosts.PRESENT).stream()
+                                .noneMatch(other -> other.master() && other.seesLeader()));
     }
 
     /** {@return the wait after the last change of the members; null if it is over} */
