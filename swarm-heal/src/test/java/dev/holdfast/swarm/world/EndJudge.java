@@ -194,14 +194,17 @@ final class EndJudge {
         if (running > replicas) {
             add(Harm.Kind.TWO_WRITERS, service.id() + " has too many tasks");
         } else if (running < replicas && !able.isEmpty()) {
-            boolean stoppedByHand = branch.store.tasks().stream()
-                    .anyMatch(task -> task.service() == service.number()
-                            && task.state().equals("complete")
-                            && world.stoppedByHand.contains(task.id()));
+            List<String> completed = branch.store.tasks().stream()
+                    .filter(task ->
+                            task.service() == service.number() && task.state().equals("complete"))
+                    .map(Store.Task::id)
+                    .toList();
             add(
                     Harm.Kind.SERVICE_DOWN,
                     service.id() + " does not run",
-                    Excuse.FORCED_BY_HAND.when(stoppedByHand),
+                    Excuse.FORCED_BY_HAND.when(completed.stream().anyMatch(world.stoppedByHand::contains)),
+                    Excuse.STOPPED_BY_RIVAL.when(completed.stream()
+                            .anyMatch(id -> world.scheduler.stoppedBy.getOrDefault(id, branch) != branch)),
                     branch.root == null ? null : gaveUp(branch.root.host, CallJudge.Change.REFRESH),
                     able.stream()
                             .filter(engine -> engine.networkDead)

@@ -28,6 +28,8 @@ enum Excuse {
     CHANGE_UNSEEN(3),
     /** The agent or its engine was away after a restart. Later it can't tell who has started or stopped a container. */
     CONTAINER_UNSEEN(2),
+    /** The leader of another copy stopped an {@code on-failure} task, which now looks as if it had completed. */
+    STOPPED_BY_RIVAL(1),
 
     // What no agent can do.
     /** The host that forced was off or stood still, or had no working agent, when Swarm started the task. */

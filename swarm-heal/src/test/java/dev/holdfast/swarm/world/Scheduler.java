@@ -3,6 +3,7 @@ package dev.holdfast.swarm.world;
 import dev.holdfast.swarm.core.world.Question;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -22,6 +23,9 @@ final class Scheduler {
 
     /** The same for a task with data. */
     long dataMovedAt = Simulation.LONG_AGO;
+
+    /** The history whose leader has stopped each task, by id. */
+    final Map<String, Branch> stoppedBy = new HashMap<>();
 
     Scheduler(Simulation world) {
         this.world = world;
@@ -64,6 +68,7 @@ final class Scheduler {
             if (engine.session && engine.branch == branch) {
                 for (Store.Task task : engine.containers) {
                     if (!branch.store.wants(task)) {
+                        stoppedBy.putIfAbsent(task.id(), branch);
                         engine.stop(task);
                     }
                 }
