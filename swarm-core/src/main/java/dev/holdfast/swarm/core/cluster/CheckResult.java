@@ -21,13 +21,7 @@ public record CheckResult(Kind kind, String service, String nodeId, State state,
         PORT_WITHOUT_TASK,
         /** Whether this node's overlay network answers. Without it no name resolves and no task starts. */
         NETWORK,
-        /** Whether this engine has any gossip. A slow one can lose it in a force. */
-        OWN_GOSSIP,
-        /** Whether this node's load balancers reach the tasks on other nodes. After a force they don't. */
-        LOAD_BALANCER,
-        /** Whether this engine gossips with every manager. If not, the overlay networks have split into parts. */
-        GOSSIP,
-        /** Whether another node's overlay network answers. */
+        /** Whether the overlay networks connect the nodes: their ports, their gossip and the load balancers. */
         OVERLAY,
         /** Whether a published port answers on a node that should serve it. */
         PORT,

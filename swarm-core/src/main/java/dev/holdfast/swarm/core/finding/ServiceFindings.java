@@ -80,7 +80,7 @@ public final class ServiceFindings {
             case LIST -> new Key(Code.SERVICES_NOT_WHOLE, Finding.SWARM);
             case NODE -> new Key(Code.NODE_DOWN, host);
             case TASKS, PORT_WITHOUT_TASK -> new Key(Code.SERVICES_NOT_WHOLE, fault.service());
-            case NETWORK, OWN_GOSSIP, LOAD_BALANCER, GOSSIP, OVERLAY -> new Key(Code.NETWORK_BROKEN, host);
+            case NETWORK, OVERLAY -> new Key(Code.NETWORK_BROKEN, host);
             case PORT, CONTAINER -> new Key(Code.SERVICE_UNREACHED, fault.service());
         };
     }

@@ -37,7 +37,7 @@ public final class NetworkCheck {
             }
         } else if (overlay == null && world.answer(new Question.Networks()).isPresent()) {
             checks.add(CheckResult.notChecked(
-                    Kind.LOAD_BALANCER, "load balancers, because the engine does not list its networks"));
+                    Kind.OVERLAY, "load balancers, because the engine does not list its networks"));
         }
         living.ifPresent(ids -> checks.addAll(otherPorts(seen, ids)));
         return checks;
@@ -98,7 +98,7 @@ public final class NetworkCheck {
         String text = "since a force, connections through this node to tasks on other nodes hang ("
                 + LoadBalancer.networks(failing)
                 + "); a restart of Docker on this node ends that: systemctl restart docker";
-        return Optional.of(CheckResult.ofNode(Kind.LOAD_BALANCER, seen.nodeId(), false, text));
+        return Optional.of(CheckResult.ofNode(Kind.OVERLAY, seen.nodeId(), false, text));
     }
 
     /**
@@ -109,7 +109,7 @@ public final class NetworkCheck {
         if (overlay.lacksGossip()) {
             String text =
                     "this engine has no gossip, so it finds no name and no other node; systemctl restart docker on this node ends that";
-            return List.of(CheckResult.ofNode(Kind.OWN_GOSSIP, seen.nodeId(), false, text));
+            return List.of(CheckResult.ofNode(Kind.OVERLAY, seen.nodeId(), false, text));
         }
         List<SwarmNode> unmatched = seen.nodes().stream()
                 .filter(node -> node.isReady()
@@ -131,7 +131,7 @@ public final class NetworkCheck {
             String text = "the overlay network is split: this node does not gossip with "
                     + missing.stream().map(SwarmNode::hostname).sorted().collect(Collectors.joining(", "))
                     + "; a restart of Docker on one manager joins the parts: systemctl restart docker";
-            return List.of(CheckResult.ofNode(Kind.GOSSIP, seen.nodeId(), false, text));
+            return List.of(CheckResult.ofNode(Kind.OVERLAY, seen.nodeId(), false, text));
         }
         if (!unknown.isEmpty()) {
             return List.of(CheckResult.notChecked(

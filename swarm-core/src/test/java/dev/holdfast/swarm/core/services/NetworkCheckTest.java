@@ -29,13 +29,13 @@ class NetworkCheckTest {
     @CsvSource(textBlock = """
             # peers, blocked, result
             1 2 3,   '',      ''
-            1 3,     '',      GOSSIP n1
-            1,       '',      GOSSIP n1
+            1 3,     '',      OVERLAY n1
+            1,       '',      OVERLAY n1
             1 2,     '',      OVERLAY n3
             1 3,     n2,      ''
             1 2 77,  '',      ''
-            1 3 77,  '',      GOSSIP n1
-            1 77,    '',      GOSSIP n1
+            1 3 77,  '',      OVERLAY n1
+            1 77,    '',      OVERLAY n1
             '',      '',      ''
             """)
     void onlyAMissingManagerIsASplitThatAManagerCanEnd(String peers, String blocked, String result) {
