@@ -149,6 +149,7 @@ class AlertsTest {
         assertThat(a.tryCommand("alerts", "test").err()).contains("has no receiver");
 
         a.host().write(FILE, a.host().read(FILE) + ntfy.keys());
+        a.host().exec("chmod", "644", FILE);
         assertThat(a.tryCommand("reload").orThrow().err()).contains("chmod 600").doesNotContain(SECRET);
         assertThat(a.tryCommand("alerts", "test").orThrow().err()).contains("alerts are not set on b");
         assertThat(ntfy.messages("test")).containsExactly("This is a test. Messages from a reach you.");

@@ -228,9 +228,6 @@ class IncidentsTest {
 
     private void awaitHealthy() {
 
-        // As the documents say, because the file holds the URL.
-        agents.getFirst().host().exec("chmod", "600", "holdfast.conf");
-        agents.getFirst().command("reload");
         agents.forEach(agent -> Await.untilEqual(
                 "the problems", OUTAGE, () -> agent.cluster().path("problems").toString(), "[]"));
         agents.stream()
