@@ -24,6 +24,8 @@ services:
       - /run/holdfast:/run/holdfast
       - /var/lib/holdfast:/var/lib/holdfast
       - /var/run/docker.sock:/var/run/docker.sock
+      # So that a heal does not restart a Docker whose daemon.json is broken.
+      - /etc/docker:/etc/docker:ro
       # So that a heal keeps the node's --listen-addr and --data-path-addr. With another data-root, change both paths.
       - /var/lib/docker/swarm:/var/lib/docker/swarm:ro
     logging:

@@ -23,7 +23,7 @@ public sealed interface Call {
         return "";
     }
 
-    /** {@return the ids of the tasks that it stops on this host} */
+    /** {@return the ids of the tasks that it stops} */
     default Set<String> tasks() {
         return Set.of();
     }
@@ -61,7 +61,7 @@ public sealed interface Call {
     // ---- after a force
 
     /** Drains these nodes, in this order. */
-    record Drain(List<String> nodeIds) implements Call {}
+    record Drain(List<String> nodeIds, Set<String> tasks) implements Call {}
 
     /** Makes raft write a snapshot. */
     record Snapshot() implements Call {}

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.DaemonRestart;
 import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.services.StoppedTasks;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Question;
@@ -14,6 +15,7 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /** Carries out a {@link Recovery} up to the restart of Docker. The later steps have their own rules, because other hosts need them too. */
 final class Recover implements Rule {
@@ -36,7 +38,7 @@ final class Recover implements Rule {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
         }
         return switch (recovery.phase()) {
-            case DRAIN -> drain(recovery.nodesToDrain(), Reason.RECOVERING);
+            case DRAIN -> drain(recovery.nodesToDrain(), StoppedTasks.here(world), Reason.RECOVERING);
             case SNAPSHOT -> new Plan.Act(new Call.Snapshot(), Reason.RECOVERING, "");
             case RESTART -> restart(recovery, world);
             case AWAIT_RESTART -> new Plan.Wait(Reason.RECOVERING, "until Docker has restarted", world.now());
@@ -45,9 +47,9 @@ final class Recover implements Rule {
         };
     }
 
-    static Plan drain(List<SwarmNode> nodes, Reason reason) {
+    static Plan drain(List<SwarmNode> nodes, Set<String> tasks, Reason reason) {
         return new Plan.Act(
-                new Call.Drain(nodes.stream().map(SwarmNode::id).toList()),
+                new Call.Drain(nodes.stream().map(SwarmNode::id).toList(), tasks),
                 reason,
                 Excerpt.join(", ", nodes.stream().map(SwarmNode::name).toList()));
     }

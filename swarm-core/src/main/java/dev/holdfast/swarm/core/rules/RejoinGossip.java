@@ -1,7 +1,10 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -28,6 +31,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -88,9 +93,16 @@ public final class RejoinGossip implements Rule {
         }
         return world.heard(Hosts.PRESENT).stream()
                 .filter(report -> report.seesLeader() && forceAge(report).compareTo(Recovery.MAX_DURATION) < 0)
-                .filter(report -> world.isManagerAgent(report.agent()))
+                .filter(report -> isAtManager(report, world))
                 .min(Comparator.comparing(RejoinGossip::forceAge))
                 .filter(report -> mayRestart(forceAge(report), world));
+    }
+
+    /** The address must be one that Docker knows, or any agent could make this node miss a peer. */
+    private static boolean isAtManager(AgentReport report, World world) {
+        return world.hosts().isAt(report.agent(), report.nodeAddress())
+                && Manager.endpoints(world.membership().others())
+                        .anyMatch(manager -> manager.host().equals(report.nodeAddress()));
     }
 
     private static Duration forceAge(AgentReport report) {
@@ -146,7 +158,16 @@ public final class RejoinGossip implements Rule {
         List<SwarmNode> nodes = cutOffNodes(world).stream()
                 .filter(node -> !isDrained(node) && drainObstacle(node, world).isEmpty())
                 .toList();
-        return nodes.isEmpty() ? Plan.allWell() : Recover.drain(nodes, Reason.OVERLAY_SPLIT);
+        Set<String> tasks = nodes.stream()
+                .flatMap(node -> runningTasks(node, world))
+                .map(SwarmTask::id)
+                .collect(Collectors.toSet());
+        return nodes.isEmpty() ? Plan.allWell() : Recover.drain(nodes, tasks, Reason.OVERLAY_SPLIT);
+    }
+
+    private static Stream<SwarmTask> runningTasks(SwarmNode node, World world) {
+        return world.workload().orElseThrow().tasks().stream()
+                .filter(task -> task.isRunning() && task.nodeId().equals(node.id()));
     }
 
     private static boolean isDrained(SwarmNode node) {
@@ -157,6 +178,14 @@ public final class RejoinGossip implements Rule {
         if (node.isPaused()) {
             return Optional.of(
                     new Plan.Refuse(Reason.CANNOT_RESTART, "the node is paused, and would start no new task"));
+        }
+        Set<String> running =
+                runningTasks(node, world).map(SwarmTask::serviceId).collect(Collectors.toSet());
+        for (SwarmService service : world.workload().orElseThrow().services()) {
+            if (service.oneShot() && running.contains(service.id())) {
+                return Optional.of(new Plan.Refuse(
+                        Reason.CANNOT_RESTART, "it would end " + service.name() + ", whose restart policy is none"));
+            }
         }
         long drains = Recovery.of(world).orElseThrow().steps().of(Action.DRAIN).stream()
                 .filter(step -> step.result() == Result.SUCCESS

@@ -216,4 +216,23 @@ class RecoveryTest {
                 .isEqualTo(drains);
         assertThat(host.run(10).calls()).isEqualTo(SEQUENCE + (drains ? "; drain host4; activate host4" : ""));
     }
+
+    @ParameterizedTest
+    @CsvSource({"false, drain host4; start-service web; activate host4", "true, activate host1"})
+    void neverLeavesTheServiceOfARepairedWorkerStopped(boolean restartPolicyNone, String calls) {
+        host.web = ForcedHost.web(1, false, restartPolicyNone);
+        host.force()
+                .node(4, "ready", "active", false)
+                .run(60)
+                .tasks
+                .set(0, ForcedHost.task("t4", "m4", 1, "running", "running", host.now()));
+        host.scene
+                .hears(Scene.report(4, SwarmState.WORKER, null))
+                .tell(new Observation.Requested("a4", new PeerRequest.Drain()));
+        if (host.run(1).count(Action.DRAIN) == 2) {
+            // Its max_attempts are used up, so Swarm does not replace it.
+            host.tasks.set(0, ForcedHost.task("t4", "m4", 1, "shutdown", "shutdown", host.now()));
+        }
+        assertThat(host.run(30).calls()).endsWith(calls);
+    }
 }
