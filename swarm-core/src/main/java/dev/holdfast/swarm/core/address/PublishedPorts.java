@@ -36,7 +36,7 @@ final class PublishedPorts {
     /** The interval while this host is about to give way, so that it decides on time and with fresh results. */
     private static final Duration WHILE_FALLING = Duration.ofMillis(200);
     /** Longer than the observers can disagree about a service that has stopped everywhere. */
-    private static final Duration FALL = Duration.ofSeconds(2);
+    private static final Duration FALL = Duration.ofMillis(1500);
     /** A task that keeps crashing must not get the address back each time. */
     private static final Duration RISE = Duration.ofSeconds(30);
     /** If no observer has spoken by then, there is none. */
