@@ -137,7 +137,7 @@ public final class Membership {
         retiredIds.removeAll(acceptedIds);
         tokenIds = acceptedIds;
         saved = false;
-        store(list().renewed(verified));
+        store(list().renewed(verified, System.currentTimeMillis()));
         LOG.warn("Peers: the old token is gone, so the members start anew: {}", new TreeSet<>(verified));
         return true;
     }

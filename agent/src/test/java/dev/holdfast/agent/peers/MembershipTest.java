@@ -75,6 +75,17 @@ class MembershipTest {
     }
 
     @Test
+    void theLaterSettingStillWinsAfterANewToken() {
+        started(NEW, OLD).merge("b", MemberList.EMPTY.set(SettingKey.POLICY, "observe", "b", 2_000), Set.of());
+        Membership members = started(NEW);
+        assertThat(members.renewIfTokenRetired()).isTrue();
+
+        members.merge("c", MemberList.EMPTY.set(SettingKey.POLICY, "eager", "c", 1_000), Set.of());
+
+        assertThat(members.list().settings()).extracting(ClusterSetting::value).containsExactly("observe");
+    }
+
+    @Test
     void aNewTokenDropsPlantedMembersAndUnlocksPlantedSettings() throws ControlException {
         long max = Long.MAX_VALUE;
         MemberList planted = new MemberList(

@@ -79,8 +79,12 @@ public record MemberList(
         return counter == Long.MAX_VALUE ? counter : counter + 1;
     }
 
-    /** {@return a new list with only these members} Addresses and settings stay in use, but their counters start again, so that all can be changed. */
-    public MemberList renewed(Set<String> keep) {
+    /**
+     * {@return a new list with only these members} Addresses and settings stay in use. Counters start again, so that all can be changed.
+     *
+     * @param epochMillis a setting from before this time keeps its generation, so that it still wins against older ones
+     */
+    public MemberList renewed(Set<String> keep, long epochMillis) {
         return new MemberList(
                 members().stream()
                         .filter(member -> keep.contains(member.name()))
@@ -91,7 +95,9 @@ public record MemberList(
                         .map(entry -> new AllowedAddress(entry.address(), entry.routerId(), 1))
                         .toList(),
                 settings.stream()
-                        .map(old -> new ClusterSetting(old.key(), old.value(), 1, old.setBy()))
+                        .map(old -> old.generation() <= epochMillis
+                                ? old
+                                : new ClusterSetting(old.key(), old.value(), 1, old.setBy()))
                         .toList());
     }
 
