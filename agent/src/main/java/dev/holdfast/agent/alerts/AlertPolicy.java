@@ -4,6 +4,7 @@ import dev.holdfast.agent.history.AlertHistory;
 import dev.holdfast.agent.history.Receipt;
 import dev.holdfast.agent.status.AlertStatus;
 import dev.holdfast.agent.status.HostReport;
+import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.time.Moment;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,16 +68,13 @@ final class AlertPolicy {
     Optional<Draft> next(ClusterState cluster, AlertHistory history, Moment now) {
         trackHosts(cluster, now);
         problems.update(cluster, history, now);
-        // While hosts are lost, their warnings and those that only a leader sees are unknown, not resolved.
-        List<Finding> firing = problems.firing().stream()
-                .filter(found -> lost.isEmpty() || OpenProblems.isError(found))
-                .toList();
+        List<Finding> firing = problems.firing();
         Set<Integer> ids = ids(firing);
-        if (!ids.equals(sent)) {
+        if (!ids.equals(sent) || wasReportedDown(cluster, history)) {
             sent = null;
         }
         Set<Integer> told = sent == null ? history.last().problems() : sent;
-        List<Finding> present = firing.stream().filter(problems::isPresent).toList();
+        List<Finding> present = firing.stream().filter(problems::isOpen).toList();
         // A notice or a new error is sent promptly. Any other change waits until the state has settled.
         boolean news = !history.notices().isEmpty()
                 || !told.containsAll(
@@ -101,7 +100,17 @@ final class AlertPolicy {
         Receipt receipt = news && told.containsAll(ids(present))
                 ? new Receipt(told, notices, history.last().urgent())
                 : new Receipt(ids(present), notices, present.stream().anyMatch(OpenProblems::isError));
-        return Optional.of(new Draft(new Summary(cluster, history, present, now.wall()).message(), receipt));
+        List<Finding> listed = present.stream().filter(problems::isReported).toList();
+        return Optional.of(new Draft(new Summary(cluster, history, listed, now.wall()).message(), receipt));
+    }
+
+    /**
+     * Returns whether the latest message called this host down, as well as all that it misses. Without the second condition, two hosts
+     * that miss each other would correct each other for ever.
+     */
+    private boolean wasReportedDown(ClusterState cluster, AlertHistory history) {
+        return Stream.concat(Stream.of(cluster.self()), lost.stream())
+                .allMatch(host -> history.last().problems().contains(OpenProblems.id(Code.HOST_SILENT, host)));
     }
 
     private void trackHosts(ClusterState cluster, Moment now) {

@@ -32,6 +32,7 @@ final class OpenProblems {
     private static final Duration LONG_HOLD = Duration.ofMinutes(2);
 
     private final Map<Integer, Problem> problems = new LinkedHashMap<>();
+    private final Set<Integer> reported = new HashSet<>();
 
     private static final class Problem {
         private final Moment since;
@@ -48,7 +49,11 @@ final class OpenProblems {
 
     /** Returns an id that ignores who found the problem: the same fault on several hosts is one problem. */
     static int id(Finding found) {
-        return Receipt.id(found.code().label() + "/" + found.subject());
+        return id(found.code(), found.subject());
+    }
+
+    static int id(Code code, String subject) {
+        return Receipt.id(code.label() + "/" + subject);
     }
 
     void clear() {
@@ -56,24 +61,26 @@ final class OpenProblems {
     }
 
     void update(ClusterState cluster, AlertHistory history, Moment now) {
-        Set<Integer> present = new HashSet<>();
+        reported.clear();
         List<String> lost = cluster.lostHosts();
         for (Finding cause : cluster.report().problems()) {
             for (Finding found : cause.withItsEffects().toList()) {
                 // A message that arrives has no need to say that messages fail.
-                if (found.code() == Code.ALERTS_FAILING || !present.add(id(found))) {
+                if (found.code() == Code.ALERTS_FAILING || !reported.add(id(found))) {
                     continue;
                 }
                 Problem problem = problems.computeIfAbsent(id(found), _ -> new Problem(found, now));
                 problem.finding = found;
                 problem.absentSince = null;
-                problem.silenced = isSilenced(found, cause, lost);
+                problem.silenced = isSilenced(found, cause, lost, history);
                 problem.firing |= history.last().problems().contains(id(found))
                         || (!problem.silenced && !problem.since.isWithin(hold(found, cluster, history), now));
             }
         }
         problems.forEach((id, problem) -> {
-            if (!present.contains(id) && problem.absentSince == null) {
+            // While hosts are lost, their warnings and those that only a leader sees are unknown, not resolved.
+            boolean unknown = problem.firing && !isError(problem.finding) && !lost.isEmpty();
+            if (!reported.contains(id) && !unknown && problem.absentSince == null) {
                 problem.absentSince = now;
             }
         });
@@ -81,13 +88,16 @@ final class OpenProblems {
                 .removeIf(problem -> problem.absentSince != null && !problem.absentSince.isWithin(RESOLVE, now));
     }
 
-    /** An effect is news only if clients lose something else by it. Warnings wait until all hosts are back. */
-    private static boolean isSilenced(Finding found, Finding cause, List<String> lost) {
+    /** An effect is news only if clients lose something else by it. After the loss of a host, warnings wait for the recovery. */
+    private static boolean isSilenced(Finding found, Finding cause, List<String> lost, AlertHistory history) {
         if (found.code() == Code.HOST_SILENT) {
             return false;
         }
-        if (id(found) == id(cause)) {
-            return !isError(found) && !lost.isEmpty();
+        // A refused repair needs a person, even if it follows from the loss of a host.
+        boolean needsPerson = found.code() == Code.REPAIR_REFUSED
+                && (cause.code() == Code.HOST_SILENT || cause.code() == Code.NODE_DOWN);
+        if (id(found) == id(cause) || needsPerson) {
+            return !isError(found) && !lost.isEmpty() && history.recovering();
         }
         boolean subjectIsCovered = found.subject().equals(cause.subject())
                 || lost.contains(found.subject())
@@ -125,7 +135,12 @@ final class OpenProblems {
     }
 
     /** Returns whether the latest report had this problem. */
-    boolean isPresent(Finding found) {
+    boolean isReported(Finding found) {
+        return reported.contains(id(found));
+    }
+
+    /** Returns whether nothing suggests that this problem has ended. */
+    boolean isOpen(Finding found) {
         Problem problem = problems.get(id(found));
         return problem != null && problem.absentSince == null;
     }

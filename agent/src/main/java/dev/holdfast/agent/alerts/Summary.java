@@ -3,6 +3,7 @@ package dev.holdfast.agent.alerts;
 import dev.holdfast.agent.history.AlertHistory;
 import dev.holdfast.agent.history.Event;
 import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.SwarmReport;
 import dev.holdfast.agent.text.Layout;
 import dev.holdfast.agent.text.Printable;
@@ -128,6 +129,9 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
         if (cluster.swarms().noneMatch(swarm -> swarm.policy().acts())) {
             return Optional.of(effect + "Holdfast will not repair it, because the policy is observe.");
         }
+        if (cluster.answering().stream().allMatch(HostReport::maintenance)) {
+            return Optional.of(effect + "Holdfast will not repair it from a host in maintenance.");
+        }
         if (cluster.isHealWithheld()) {
             return cluster.healer()
                     .map(swarm -> effect
@@ -150,7 +154,8 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
     /** Uses the general advice for what a host has found: its exact commands may be wrong by the time that somebody reads them. */
     private String toDo(Finding main) {
         Finding cause = cluster.report().problems().stream()
-                .filter(root -> root.withItsEffects().anyMatch(main::equals))
+                .filter(root ->
+                        OpenProblems.isError(main) && root.withItsEffects().anyMatch(main::equals))
                 .findFirst()
                 .orElse(main);
         boolean betweenHosts = cause.host().isEmpty()

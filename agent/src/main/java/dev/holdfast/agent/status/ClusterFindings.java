@@ -91,6 +91,9 @@ public final class ClusterFindings {
                     case NODE_DOWN, NETWORK_BROKEN -> aboutItsHost(each, agent);
                     default -> each;
                 })
+                .filter(each -> !(agent.inMaintenance()
+                        && each.code() == Code.SWARM_NO_LEADER
+                        && each.subject().equals(agent.name())))
                 .forEach(found::add);
     }
 
@@ -178,11 +181,13 @@ public final class ClusterFindings {
                 .map(Agent::name)
                 .sorted()
                 .toList();
+        boolean noneInService =
+                agents.stream().filter(other -> other.status() != null).allMatch(Agent::inMaintenance);
         add(
                 Code.HOST_SILENT,
                 host,
                 text,
-                "Switch on " + Layout.and(lost)
+                (noneInService ? END_MAINTENANCE + ". " : "") + "Switch on " + Layout.and(lost)
                         + ", or check the cable and that Holdfast runs there. For a host that is gone for good: sudo holdfast forget "
                         + (lost.size() == 1 ? host : "HOST"));
     }

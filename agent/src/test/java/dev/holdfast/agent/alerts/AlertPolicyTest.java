@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <ul>
  *   <li>{@code off:a}, {@code cut:a}: the host has no power, or no network;
  *   <li>{@code apart:a}, {@code offline:a}: it reaches only the receiver, or only its peers;
+ *   <li>{@code frozen:a}: its agent is suspended, and keeps its state;
  *   <li>{@code deaf:b}: it cannot ask a;
  *   <li>{@code force:a}, {@code takes:a}, {@code notice:a}: an event at the start of the step;
  *   <li>{@code code/subject}: a finding on all hosts, or with {@code @a} on one.
@@ -72,6 +73,11 @@ class AlertPolicyTest {
             the sender is offline  | 120 offline:a no-master/x                                | b error no-master; b ok
             a retry is current     | 90 offline:a offline:b offline:c no-master/x, 90 offline:a offline:b offline:c docker-down/c, 300 offline:a offline:b docker-down/c | c error docker-down; c ok
             views that differ      | 900 deaf:b                                               | b error a is down; a ok
+            the sender freezes     | 60 notice:a, 40 frozen:a, 600, 600 off:a                 | a info changed; b error a is down; a ok; b error a is down; a ok
+            a freeze during a loss | 200 off:c, 40 off:c frozen:a, 600 off:c                  | a error c is down; b error 2 of 3 hosts are down; a error Partly resolved, but c is down; a ok
+            a warning after a loss | 60 off:c, 3000 off:c repair-refused/recover@a            | a error c is down; a warning repair-refused; a ok
+            a refusal after a loss | 60 off:c, 600 off:c node-down/c repair-refused/recover@a | a error c is down; a warning repair-refused; a ok
+            the effects of a loss  | 600 off:c node-down/c no-manager-may-fail/swarm data-pinned/db node-drained/c | a error c is down; a ok
             a notice on every host | 60 notice:a notice:b, 60 notice:c                        | a info changed
             """)
     void sendsOneMessageForEachSettledChange(String name, String script, String expected) {
@@ -139,6 +145,26 @@ class AlertPolicyTest {
         assertThat(message.text()).contains(text).containsOnlyOnce("To do");
     }
 
+    @Test
+    void theLastHostAsksToEndItsMaintenanceAndPromisesNoRepair() {
+        ClusterReport report = Reports.cluster(Reports.parse("""
+                {"agents": [{"address": "this host", "status": {"node": "c", "maintenance": true, "swarm": {"enabled": true,
+                  "state": "NO_LEADER", "policy": "guarded", "managers": [{"hostname": "a"}, {"hostname": "c"}]}}},
+                  {"address": "a", "node": "a"}]}"""), now.wall());
+        AlertHistory history = new SimulatedHistory("c", () -> now).alertHistory(URL);
+
+        Message message = new Summary(
+                        new ClusterState(report, false),
+                        history,
+                        report.findings().toList(),
+                        now.wall())
+                .message();
+
+        assertThat(message.text())
+                .contains("no quorum", "sudo holdfast maintenance off")
+                .doesNotContain("will repair");
+    }
+
     private void play(String script) {
         HOSTS.forEach(host -> histories.put(host, new SimulatedHistory(host, () -> now)));
         for (String step : ("60, " + script + ", 400").split(", ", -1)) {
@@ -162,11 +188,14 @@ class AlertPolicyTest {
     }
 
     private boolean reaches(String host, String other) {
-        return Stream.of("off", "cut", "apart").noneMatch(fault -> is(fault, host) || is(fault, other))
+        return Stream.of("off", "cut", "apart", "frozen").noneMatch(fault -> is(fault, host) || is(fault, other))
                 && !(is("deaf", host) && other.equals("a"));
     }
 
     private void tick(String host) {
+        if (is("frozen", host)) {
+            return;
+        }
         if (is("off", host)) {
             policies.remove(host);
             return;

@@ -336,6 +336,19 @@ class ClusterFindingsTest {
                 .doesNotContain("is down");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "SWARM_NO_LEADER, false",
+        "SERVICES_NOT_WHOLE, false",
+        "NODE_DOWN, false",
+        "DOCKER_DOWN, true",
+        "INSTANCE_FAULT, true"
+    })
+    void aHostInMaintenanceHidesOnlyItsOwnProblems(Code code, boolean hidden) {
+        assertThat(new MaintenanceStatus(true, List.of()).explains(new Finding(code, "x", "", ""), List.of()))
+                .isEqualTo(hidden);
+    }
+
     @Test
     void maintenanceHidesNoOutageOfAServiceAddress() throws Exception {
         ObjectNode all = cluster("a MASTER 51 100 60, b FAULT 51 90 60");
