@@ -239,4 +239,10 @@ final class CallJudge {
                         .count()
                 >= 2;
     }
+
+    boolean hasDrained(String nodeId) {
+        return made.stream()
+                .anyMatch(
+                        call -> call.change() == Change.DRAIN && call.subject().equals(nodeId));
+    }
 }

@@ -102,14 +102,18 @@ final class DataJudge {
     void starts(Branch branch, Store.Task task, Host host) {
         Host home = owed.remove(new Debt(branch, new Slot(task)));
         Host before = latest.put(new Slot(task), host);
-        if (world.scenario.services().get(task.service()).hasData()
-                && host.docker.containers.stream().anyMatch(old -> !old.equals(task) && old.sharesSlotWith(task))) {
-            world.judge(new Harm(
-                    Harm.Kind.TWO_WRITERS,
-                    "s%d runs twice on %s".formatted(task.service(), host),
-                    home == null
-                            ? Excuse.SWARM_OVERLAPS
-                            : excuse(branch, drainable.getOrDefault(branch, 0) >= SECONDS_TO_DRAIN)));
+        for (Store.Task old : host.docker.containers) {
+            if (!old.equals(task)
+                    && old.sharesSlotWith(task)
+                    && world.scenario.services().get(task.service()).hasData()) {
+                world.judge(new Harm(
+                        Harm.Kind.TWO_WRITERS,
+                        "s%d runs twice on %s".formatted(task.service(), host),
+                        Excuse.first(
+                                Excuse.STARTED_BY_RIVAL.when(isHidden(old, branch, host)),
+                                Excuse.SWARM_OVERLAPS.when(home == null),
+                                excuse(branch, drainable.getOrDefault(branch, 0) >= SECONDS_TO_DRAIN))));
+            }
         }
         if (home == null || home == host || before == host || left.get(new Slot(task)) == host) {
             return;
@@ -119,6 +123,13 @@ final class DataJudge {
                 Harm.Kind.PARTED_FROM_DATA,
                 "s%d starts on %s, and its data is on %s".formatted(task.service(), host, home),
                 excuse(branch, pinnable.getOrDefault(branch, 0) >= SECONDS_TO_PIN)));
+    }
+
+    /** {@return whether another history started that task, on a host that could not say so or did not count as lost} */
+    private boolean isHidden(Store.Task task, Branch branch, Host host) {
+        return branch.root != null
+                && branch.store.tasks().stream().noneMatch(known -> known.id().equals(task.id()) && known.ran())
+                && !(branch.root.host.canAsk(host) && world.calls.hasDrained(task.node()));
     }
 
     private Excuse excuse(Branch branch, boolean hadTime) {

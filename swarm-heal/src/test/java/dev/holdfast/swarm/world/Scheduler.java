@@ -103,6 +103,9 @@ final class Scheduler {
                 && node.host().docker.canStartTasks()) {
             Store.Task started = task.in("running", node.host().wall());
             branch.store = branch.store.with(started);
+            // Two histories can start the same task, and it has only one container.
+            node.host().docker.containers.removeIf(own -> own.id().equals(task.id()));
+            node.host().docker.exited.remove(task.id());
             node.host().docker.containers.add(started);
             node.host().event(Question.Change.CONTAINER);
             node.host().tell("starts " + service.id() + " for " + branch.leader);

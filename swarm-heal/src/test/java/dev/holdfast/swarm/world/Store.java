@@ -167,7 +167,7 @@ record Store(long index, List<Node> nodes, List<Service> services, List<Task> ta
     boolean wants(Task task) {
         for (Task known : tasks) {
             if (known.id().equals(task.id())) {
-                return known.wanted();
+                return known.wanted() && known.node().equals(task.node());
             }
         }
         return false;
