@@ -86,7 +86,7 @@ final class EngineJson {
             entry(SwarmSpec.class, Set.of()),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
             entry(Container.class, Set.of("Id", "State", "Labels", "NetworkSettings", "Mounts")),
-            entry(ContainerMount.class, Set.of("Name", "Source", "Driver", "RW")),
+            entry(ContainerMount.class, Set.of("Name", "Source", "Destination", "Driver", "RW")),
             entry(InspectContainerResponse.class, Set.of("Id", "Name", "State", "HostConfig", "NetworkSettings")),
             entry(HostConfig.class, Set.of("RestartPolicy")),
             entry(NetworkSettings.class, Set.of("Networks")),

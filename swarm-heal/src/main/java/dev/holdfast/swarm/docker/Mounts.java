@@ -40,6 +40,9 @@ final class Mounts {
             "/etc/(localtime|timezone|hostname|hosts|resolv\\.conf|machine-id|os-release|passwd|group)",
             "/(tmp|etc/ssl/certs|var/lib/docker|var/lib/docker/volumes)?/?"));
 
+    /** Containers share sockets through mounts at these paths, for example a reverse proxy with its Docker socket proxy. */
+    private static final Pattern RUNTIME_FOLDER = Pattern.compile("/(var/)?run(?!/media|/mount|/secrets)(/.*)?");
+
     /** Other plug-ins may keep their volumes on the host. */
     private static final Pattern SHARED_PLUGIN =
             Pattern.compile("\\b(nfs|cifs|smb|efs|gluster|ceph|rbd|moosefs|lizardfs|seaweedfs|juicefs|sshfs|s3fs|rclone"
@@ -84,6 +87,7 @@ final class Mounts {
         String task = orEmpty(container.getLabels()).get("com.docker.swarm.task.id");
         return combine(orEmpty(container.getMounts()).stream()
                 .filter(mount -> !isUnnamed(mount)
+                        && !RUNTIME_FOLDER.matcher(text(mount.getDestination())).matches()
                         && (task == null || !text(mount.getName()).contains(task)))
                 .map(mount -> text(mount.getName()).isEmpty()
                         ? ofBind(text(mount.getSource()), Boolean.FALSE.equals(mount.getRw()))
@@ -103,7 +107,9 @@ final class Mounts {
 
     private DataLocation ofSpec(Mount mount) {
         String source = text(mount.getSource());
-        if (source.isEmpty() || NAMED_AFTER_TASK.matcher(source).find()) {
+        if (source.isEmpty()
+                || NAMED_AFTER_TASK.matcher(source).find()
+                || RUNTIME_FOLDER.matcher(text(mount.getTarget())).matches()) {
             return DataLocation.NONE;
         }
         Driver driver = Optional.ofNullable(mount.getVolumeOptions())

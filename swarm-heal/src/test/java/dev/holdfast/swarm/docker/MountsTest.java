@@ -88,6 +88,11 @@ class MountsTest {
             NONE  | ''      | "Type":"bind","Source":"/srv/conf","ReadOnly":true
             NONE  | movable | "Type":"bind","Source":"/srv/db"
             NONE  | ''      | "Type":"tmpfs"
+            NONE  | ''      | "Source":"sockets","Target":"/var/run"
+            NONE  | ''      | "Source":"sockets","Target":"/run/proxy/"
+            LOCAL | ''      | "Source":"db","Target":"/runner"
+            LOCAL | ''      | "Source":"db","Target":"/run/media/disk"
+            LOCAL | ''      | "Source":"keys","Target":"/run/secrets"
             NONE  | ''      | "Type":"cluster","Source":"db"
             LOCAL | ''      | "Type":"future","Source":"db"
             LOCAL | ''      | "Source":"external"},{"Source":"db"
@@ -108,6 +113,7 @@ class MountsTest {
             NONE   | "Name":"HEX","Driver":"local"
             NONE   | "Name":"db.1.task7","Driver":"local"
             LOCAL  | "Name":"plain","Driver":"local"
+            NONE   | "Name":"plain","Driver":"local","Destination":"/var/run"
             SHARED | "Name":"external","Driver":"local"
             SHARED | "Source":"/mnt/nas/db","RW":true
             LOCAL  | "Source":"/srv/db","RW":true
