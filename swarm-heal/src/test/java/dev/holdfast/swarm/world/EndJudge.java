@@ -86,8 +86,8 @@ final class EndJudge {
         }
         Excuse switchedOff =
                 Excuse.SWITCHED_OFF.when(scenario.channel() == 0 || scenario.has(Scenario.Trait.NO_REJOIN));
-        Excuse forkKept = Excuse.FORK_KEPT.when(
-                anyRefuses(Reason.FORK_IS_A_QUORUM, Reason.FORKS_OF_EQUAL_AGE, Reason.WOULD_BE_LOST));
+        Excuse forkKept = Excuse.FORK_KEPT.when(anyRefuses(Reason.FORK_IS_A_QUORUM, Reason.WOULD_BE_LOST)
+                || led.stream().allMatch(branch -> branch.leader.host.refuses(Reason.FORKS_OF_EQUAL_AGE)));
         if (led.size() > 1) {
             add(
                     Harm.Kind.TWO_SWARMS,
@@ -234,7 +234,8 @@ final class EndJudge {
     }
 
     private Excuse labelsLeft(Host host) {
-        return Excuse.LABELS_LEFT_TO_A_PERSON.when(world.calls.leaderless.contains(host));
+        return Excuse.LABELS_LEFT_TO_A_PERSON.when(
+                world.calls.leaderless.contains(host) && anyRefuses(Reason.LABELS_WOULD_BE_LOST));
     }
 
     private boolean anyRefuses(Reason... reasons) {
