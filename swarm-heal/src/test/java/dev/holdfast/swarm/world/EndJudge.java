@@ -2,7 +2,9 @@ package dev.holdfast.swarm.world;
 
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Judges a world that is at rest. While faults last, each Swarm whose agents can act must run its services. Once all faults are mended,
@@ -22,6 +24,9 @@ final class EndJudge {
     private final int[] sawConfigFor;
     private boolean configSeen;
 
+    /** The hosts that have refused the restart after their force. They say so only for an hour. */
+    private final Set<Host> keptQuorum = new HashSet<>();
+
     EndJudge(Simulation world) {
         this.world = world;
         this.scenario = world.scenario;
@@ -32,6 +37,9 @@ final class EndJudge {
     void second() {
         for (Host host : world.hosts) {
             Docker engine = host.docker;
+            if (engine.forced == Docker.Forced.BY_AGENT && host.refuses(Reason.WOULD_LOSE_QUORUM)) {
+                keptQuorum.add(host);
+            }
             Docker leader = engine.branch.leader;
             boolean stalled = leader != null
                     && host.mayBegin()
@@ -226,7 +234,8 @@ final class EndJudge {
         return Excuse.first(
                 gaveUp(engine.host, CallJudge.Change.RESTART),
                 Excuse.FORCED_BY_HAND.when(engine.forced == Docker.Forced.BY_HAND),
-                Excuse.RESTART_COSTS_QUORUM.when(engine.host.refuses(Reason.WOULD_LOSE_QUORUM)));
+                Excuse.RESTART_COSTS_QUORUM.when(keptQuorum.contains(engine.host)
+                        && (engine.branch.store.members() == 2 || engine.host.refuses(Reason.WOULD_LOSE_QUORUM))));
     }
 
     private Excuse gaveUp(Host host, CallJudge.Change change) {
