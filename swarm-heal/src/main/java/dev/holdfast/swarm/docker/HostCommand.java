@@ -19,7 +19,7 @@ public final class HostCommand {
 
     private HostCommand() {}
 
-    /** {@return the outcome; usually a failure, because the restart ends this call and the agent} */
+    /** {@return the outcome, unless the restart ends the agent first} */
     public static ApiReply<String> restartDocker(EngineClient client, List<String> command, Duration timeout) {
         DockerApi api = new DockerApi(client, timeout);
         return ownId().then(id -> api.get("/containers/" + id + "/json", JsonNode.class))
@@ -58,9 +58,15 @@ public final class HostCommand {
                 .put("AutoRemove", true);
         return api.post("/containers/create", container)
                 .map(created -> "/containers/" + created.path("Id").asText())
-                .then(path -> api.command("POST", path + "/start", null)
-                        .then(_ -> api.post(path + "/wait", EngineJson.JSON.createObjectNode())))
-                .map(end -> end.path("StatusCode").asInt())
+                .then(path -> api.command("POST", path + "/start", null).then(_ -> awaitEnd(api, path, command)));
+    }
+
+    private static ApiReply<String> awaitEnd(DockerApi api, String path, List<String> command) {
+        ApiReply<JsonNode> end = api.post(path + "/wait", EngineJson.JSON.createObjectNode());
+        if (end instanceof ApiReply.Failed<JsonNode> lost && lost.fault() != ConnectionFault.NO_ANSWER) {
+            return new ApiReply.Ok<>(command + " has stopped Docker");
+        }
+        return end.map(answer -> answer.path("StatusCode").asInt())
                 .then(status -> status == 0
                         ? new ApiReply.Ok<>(command + " succeeded")
                         : failure(command + " ended with status " + status));
