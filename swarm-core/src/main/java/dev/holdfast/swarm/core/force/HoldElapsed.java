@@ -74,11 +74,14 @@ final class HoldElapsed implements OverridableCondition {
         if (times.isEmpty()) {
             return Optional.empty();
         }
+        // Being asked to heal restarts the hold only if the MASTER could still choose another survivor.
+        boolean alone = times.size() == world.membership().others().size();
+        Optional<Moment> responsible = alone ? Optional.ofNullable(world.role().masterSince()) : Healers.since(world);
         Moment waiting = world.timers().waiting().since();
         times.add(waiting.equals(world.engine().leaderSeen()) ? waiting.minus(ELECTION_TIMEOUT) : waiting);
         Moment silent = Collections.max(times);
         // The loss itself moves the address. Only a later move shows that the network has changed again.
-        return Healers.since(world)
+        return responsible
                 .filter(master -> !silent.isWithin(DETECTION_DELAY, master))
                 .or(() -> Optional.of(silent));
     }

@@ -321,4 +321,14 @@ class HealersTest {
         assertThat(Healers.isInDoubt(world.after(new Observation.Tick(later, unheard))))
                 .isFalse();
     }
+
+    @Test
+    void theLastManagerDoesNotHoldAgainWhenAWorkerAsksItToHeal() {
+        Site site = new Site(3, 1);
+        site.a.master(false);
+        site.node(4).master(true);
+        site.pass(2).lose(2, 3).a.state = SwarmState.ELECTING;
+        site.pass(32).a.state = SwarmState.NO_LEADER;
+        site.heals(1, 3);
+    }
 }
