@@ -1,5 +1,6 @@
 package dev.holdfast.agent.alerts;
 
+import dev.holdfast.agent.history.AlertHistory;
 import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.SwarmReport;
@@ -63,6 +64,18 @@ record ClusterState(ClusterReport report, boolean linkDown) {
         }
         return swarms().filter(swarm -> swarm.master() && swarm.state() == SwarmState.NO_LEADER)
                 .findFirst();
+    }
+
+    /** Returns whether a recent force has given the Swarm a leader and a network, while hosts are still lost. */
+    boolean isRepaired(AlertHistory history) {
+        return history.forced()
+                && !lostHosts().isEmpty()
+                && Stream.of(Code.SWARM_NO_LEADER, Code.TWO_LEADERS, Code.DOCKER_DOWN, Code.NETWORK_BROKEN)
+                        .noneMatch(this::has);
+    }
+
+    boolean has(Code code) {
+        return report.findings().anyMatch(found -> found.code() == code);
     }
 
     /** Returns whether the Swarm has no leader, and Holdfast is not about to change that. */

@@ -86,6 +86,25 @@ final class OpenProblems {
         });
         problems.values()
                 .removeIf(problem -> problem.absentSince != null && !problem.absentSince.isWithin(RESOLVE, now));
+        if (cluster.isRepaired(history) && !cluster.has(Code.SERVICES_UNKNOWN)) {
+            fireMissingServices(now);
+        }
+    }
+
+    /** The services that a repair has not brought back share one message, which does not wait for the long hold. */
+    private void fireMissingServices(Moment now) {
+        List<Problem> missing = problems.values().stream()
+                .filter(problem ->
+                        isMissingService(problem.finding) && !problem.silenced && problem.absentSince == null)
+                .toList();
+        if (missing.stream().noneMatch(problem -> problem.since.isWithin(ERROR_HOLD, now))) {
+            missing.forEach(problem -> problem.firing = true);
+        }
+    }
+
+    static boolean isMissingService(Finding found) {
+        return found.code() == Code.WAITS_FOR_HOST
+                || (found.code() == Code.SERVICES_NOT_WHOLE && !found.subject().equals(Finding.SWARM));
     }
 
     /** An effect is news only if clients lose something else by it. After the loss of a host, warnings wait for the recovery. */

@@ -49,7 +49,7 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
     }
 
     private Message notice(List<String> lines) {
-        Event notice = force().orElse(history.notices().getFirst());
+        Event notice = force().orElse(history.notices().getLast());
         if (!problems.isEmpty()) {
             describeProblems(problems.getFirst(), lines);
         }
@@ -115,6 +115,9 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
     }
 
     private Optional<String> repair() {
+        if (cluster.isRepaired(history) && problems.stream().anyMatch(OpenProblems::isMissingService)) {
+            return Optional.empty();
+        }
         if (force().isPresent()) {
             return Optional.of(
                     "Services stop meanwhile, and should be back within a minute. Those with data on a lost host wait for it.");
@@ -169,6 +172,16 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
     private String title(Finding main) {
         if (cluster.isCutOff()) {
             return cluster.self() + " is cut off from the network";
+        }
+        if (cluster.isRepaired(history) && OpenProblems.isMissingService(main)) {
+            List<String> missing = problems.stream()
+                    .filter(OpenProblems::isMissingService)
+                    .map(Finding::subject)
+                    .distinct()
+                    .sorted()
+                    .toList();
+            return "The Swarm is repaired, but " + Excerpt.join(", ", missing) + (missing.size() == 1 ? " is" : " are")
+                    + " not back";
         }
         if (main.code() != Code.HOST_SILENT) {
             return firstClause(main.text());

@@ -18,6 +18,7 @@ import java.util.Set;
  * @param clientWait the longest time that clients waited during that incident; zero if none was measured
  * @param unreportedOutage whether a failover or a network outage has ended since the latest message
  * @param recovering whether a host was lost or came back, or the Swarm was repaired, a short while ago
+ * @param forced whether Holdfast has forced a new cluster in the last few minutes
  * @param clockMillis the clock of the event log, on which connected hosts agree
  */
 public record AlertHistory(
@@ -29,12 +30,16 @@ public record AlertHistory(
         Duration clientWait,
         boolean unreportedOutage,
         boolean recovering,
+        boolean forced,
         long clockMillis) {
     /** Older events are no longer worth a message. */
     private static final Duration MAX_AGE = Duration.ofMinutes(30);
 
     /** How long a Swarm may take to settle after a node has come or gone. */
     private static final Duration RECOVERY = Duration.ofMinutes(2);
+
+    /** What is found within this time after a force counts as its outcome. */
+    static final Duration AFTER_FORCE = Duration.ofMinutes(5);
 
     private static final Set<Event.Kind> DISTURBANCES =
             EnumSet.of(Event.Kind.HOST_LOST, Event.Kind.HOST_BACK, Event.Kind.FORCED, Event.Kind.ACTED);
@@ -89,6 +94,8 @@ public record AlertHistory(
                 timeline.entriesAfter(unreported).stream().anyMatch(AlertHistory::endsOutage),
                 timeline.entriesAfter(now - RECOVERY.toMillis()).stream()
                         .anyMatch(entry -> DISTURBANCES.contains(entry.event().kind())),
+                timeline.entriesAfter(now - AFTER_FORCE.toMillis()).stream()
+                        .anyMatch(entry -> isNotice(entry) && entry.event().kind() == Event.Kind.FORCED),
                 now);
     }
 

@@ -1,10 +1,12 @@
 package dev.holdfast.agent.history;
 
 import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.TaskMap;
@@ -75,9 +77,7 @@ final class Observer {
             }
             String key = entry.action().label() + "/" + Long.toHexString(entry.id());
             recent.add(key);
-            if (!calls.contains(key)
-                    && timeline.notes().stream()
-                            .noneMatch(note -> note.fact().key().equals(key))) {
+            if (isNew(key, timeline)) {
                 facts.add(new Fact(
                         Fact.Step.HAPPENS,
                         entry.action() == Action.FORCE ? Event.Kind.FORCED : Event.Kind.ACTED,
@@ -95,9 +95,53 @@ final class Observer {
                             snapshot.now().since(entry.begun())));
                 }
             }
+            for (Call.Tie tie : pinnedByWatchdog(entry, world)) {
+                String pinKey = key + "/" + tie.serviceId();
+                recent.add(pinKey);
+                if (isNew(pinKey, timeline)) {
+                    facts.add(new Fact(
+                            Fact.Step.HAPPENS,
+                            Event.Kind.ACTED,
+                            pinKey,
+                            snapshot.self() + " pins " + Call.Tie.text(List.of(tie)) + ": "
+                                    + Reason.KEEP_WITH_DATA.text(),
+                            snapshot.now().since(entry.ended())));
+                }
+            }
         }
         calls = recent;
         return facts;
+    }
+
+    private boolean isNew(String key, Timeline timeline) {
+        return !calls.contains(key)
+                && timeline.notes().stream().noneMatch(note -> note.fact().key().equals(key));
+    }
+
+    /** The watchdog writes no journal. Its pins are those of a force that exist without a call of the agent. */
+    private static List<Call.Tie> pinnedByWatchdog(History.Entry entry, World world) {
+        if (!(entry.call() instanceof Call.Force force)
+                || !entry.ended().isWithin(AlertHistory.AFTER_FORCE, world.now())) {
+            return List.of();
+        }
+        return force.pins().stream()
+                .filter(tie -> world.memory().tasks().services().stream()
+                        .map(TaskMap.Service::spec)
+                        .anyMatch(spec -> spec.id().equals(tie.serviceId()) && spec.isPinned()))
+                .filter(tie -> world.history().after(entry).entries().stream()
+                        .noneMatch(later -> later.result() != Result.FAILURE
+                                && later.call() instanceof Call.Pin pin
+                                && pin.ties().contains(tie)))
+                .toList();
+    }
+
+    private static String containerName(String id, World world) {
+        return world.history().of(Action.RESTART_ENGINE).reversed().stream()
+                .flatMap(entry -> ((Call.RestartEngine) entry.call()).containers().stream())
+                .filter(container -> container.id().equals(id))
+                .map(StandaloneContainer::name)
+                .findFirst()
+                .orElse("%.12s".formatted(id));
     }
 
     private static String sentence(String self, History.Entry entry, World world) {
@@ -123,8 +167,8 @@ final class Observer {
                 "forces a new cluster, which restarts its tasks"
                         + (force.pins().isEmpty() ? "" : " and needs pins for " + Call.Tie.text(force.pins()));
             case Call.RestartEngine _ -> "restarts Docker";
-            case Call.StopContainer _ -> "stops the container %.12s".formatted(subject);
-            case Call.StartContainer _ -> "starts the container %.12s".formatted(subject);
+            case Call.StopContainer _ -> "stops the container " + containerName(subject, world);
+            case Call.StartContainer _ -> "starts the container " + containerName(subject, world);
             case Call.StartService _ ->
                 "starts the service "
                         + world.memory().tasks().services().stream()

@@ -102,6 +102,47 @@ class AlertPolicyTest {
         assertThat(messages.getLast().text()).contains(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({"55", "900"})
+    void oneMessageNamesTheServicesThatARepairHasNotBroughtBack(int seconds) {
+        String lacking = " off:a off:b services-not-whole/db services-not-whole/job";
+        play("40 off:a off:b swarm-no-leader/swarm, 30 off:a off:b force:c docker-down/c, 10" + lacking
+                + " services-not-whole/web, " + seconds + lacking
+                + " node-down/a node-down/b waits-for-host/db, 20 off:a waits-for-host/db, 30 waits-for-host/db");
+
+        assertThat(messages)
+                .extracting(Message::title)
+                .containsExactly(
+                        "2 of 3 hosts are down",
+                        "c is repairing the Swarm",
+                        "The Swarm is repaired, but db, job are not back",
+                        "All is well again");
+        assertThat(messages.get(2).text()).contains("waits-for-host", "services-not-whole");
+    }
+
+    @Test
+    void aForceThatLeftNoLeaderIsNotCalledARepair() {
+        play("40 off:a off:b swarm-no-leader/swarm, 300 off:a off:b force:c swarm-no-leader/swarm waits-for-host/db");
+        assertThat(messages)
+                .extracting(Message::title)
+                .contains("waits-for-host")
+                .noneMatch(title -> title.contains("is repaired"));
+    }
+
+    @Test
+    void theNewestNoticeGivesTheTitle() {
+        SimulatedHistory history = new SimulatedHistory("a", () -> now);
+        history.notice("The policy is now observe");
+        history.notice("The policy is now guarded");
+        ClusterState cluster =
+                new ClusterState(ClusterReport.of(List.of(ClusterReport.Agent.here(report("a"))), now.wall()), false);
+
+        assertThat(new Summary(cluster, history.alertHistory(URL), List.of(), now.wall())
+                        .message()
+                        .title())
+                .isEqualTo("The policy is now guarded");
+    }
+
     @Test
     void theHistoryOmitsWhatAHostSawWhileItWasCutOff() {
         play("120 cut:c takes:c swarm-no-leader/swarm@c");

@@ -169,6 +169,7 @@ class OperatorTest {
     void aForceThatLeftTheNetworkDeadIsNeitherHealedNorNothing() {
         outcome = "{\"result\": \"success\", \"networkWorks\": false, \"detail\": \"200\"}";
         assertThat(run(Terminal.NONE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).contains("stops the service containers here", "restarts Docker");
         assertThat(err.toString()).contains("its overlay network is dead").doesNotContain("nothing was forced");
     }
 

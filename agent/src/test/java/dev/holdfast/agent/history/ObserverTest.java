@@ -3,6 +3,8 @@ package dev.holdfast.agent.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.status.Reports;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -16,7 +18,9 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.Memory;
 import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.time.Instant;
@@ -103,6 +107,82 @@ class ObserverTest {
         Collections.nCopies(6, List.<String>of()).forEach(this::look);
 
         assertThat(log.timeline().events().getLast().text()).contains("clients waited up to 10 min 35 s");
+    }
+
+    @Test
+    void namesAContainerThatItStartsOrStops() {
+        assertThat(linesFor(
+                        new Call.RestartEngine(
+                                Set.of(), List.of(new StandaloneContainer("d6ec", "solo", true, false, Instant.EPOCH))),
+                        new Call.StartContainer("d6ec"),
+                        new Call.StopContainer("d6ec")))
+                .contains("a starts the container solo", "a stops the container solo");
+    }
+
+    @Test
+    void tellsEachPinOnceWhetherTheAgentOrItsWatchdogMadeIt() {
+        Memory empty = Memory.EMPTY;
+        TaskMap tasks = new TaskMap("", Map.of(), List.of(pinned("own"), pinned("db")), Map.of());
+        world = World.start(
+                now,
+                world.settings(),
+                new Memory(
+                        true,
+                        "",
+                        empty.known(),
+                        empty.copy(),
+                        null,
+                        empty.cut(),
+                        tasks,
+                        empty.roles(),
+                        empty.announcements(),
+                        empty.absence(),
+                        empty.partition()));
+        List<Call.Tie> ties = List.of(
+                new Call.Tie("own", "own", "b"), new Call.Tie("db", "db", "b"), new Call.Tie("never", "never", "b"));
+
+        assertThat(linesFor(
+                        new Call.Force(null, "m1", 1, "", Set.of(), Set.of(), ties, false),
+                        new Call.Pin(ties.subList(0, 1))))
+                .filteredOn(line -> line.startsWith("a pins"))
+                .containsExactlyInAnyOrder("a pins own on b", "a pins db on b");
+    }
+
+    private static TaskMap.Service pinned(String name) {
+        SwarmService spec = new SwarmService(
+                name,
+                name,
+                1,
+                Map.of(SwarmService.PIN, "b"),
+                List.of(),
+                1,
+                false,
+                true,
+                false,
+                SwarmService.Template.of(List.of(SwarmService.constraintFor("b"))));
+        return new TaskMap.Service(spec, Set.of(), Set.of(), null, null);
+    }
+
+    /** Returns the history's lines without their reasons, after two runs of the agent have seen these calls. */
+    private List<String> linesFor(Call... calls) {
+        for (int id = 0; id < calls.length; id++) {
+            world = world.after(new Observation.Recorded(
+                    History.Entry.begin(id, new Plan.Act(calls[id], Reason.QUORUM_LOST, ""), now)
+                            .end(Result.SUCCESS, "", now)));
+        }
+        HostSnapshot snapshot = new HostSnapshot(
+                "a",
+                now,
+                List.of(),
+                Hosts.NONE,
+                Optional.of(new Round(world, Map.of(Rules.FORCE, Plan.allWell()), List.of(), Map.of())),
+                List.of(),
+                false);
+        log.write("a", observer.look(snapshot, log.timeline()));
+        log.write("a", new Observer(now).look(snapshot, log.timeline()));
+        return log.timeline().events().stream()
+                .map(event -> event.text().replaceFirst(":.*", ""))
+                .toList();
     }
 
     private void look(List<String> wrong) {
