@@ -55,6 +55,7 @@ public final class Maintenance {
                 StateFolder.in(stateDir).replace(FILE, new byte[0]);
             } else {
                 StateFolder.in(stateDir).delete(FILE);
+                peers.announceBackInService();
             }
         } catch (IOException e) {
             throw new ControlException("state-not-saved: " + stateDir + ": " + StateFolder.explain(e));

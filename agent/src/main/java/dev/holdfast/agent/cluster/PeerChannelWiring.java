@@ -82,6 +82,11 @@ public final class PeerChannelWiring implements AutoCloseable {
         messenger.announceHandOver();
     }
 
+    /** Reports the end of maintenance. */
+    public void announceBackInService() {
+        messenger.announceBackInService();
+    }
+
     /** Tells the other agents of a change at once, because clients wait until the address has moved. */
     public void publish(Serving current) {
         if (!current.equals(published)) {

@@ -444,6 +444,10 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 reports.recordGoodbye(from, request instanceof PeerRequest.Leaving);
                 return PeerCodec.encode(new PeerReply.Done(""));
             }
+            if (request instanceof PeerRequest.BackInService) {
+                reports.backInService(from);
+                return PeerCodec.encode(new PeerReply.Done(""));
+            }
             reply = answer(from, request);
         } catch (PeerCodec.UnreadableException e) {
             reply = refused(e.refusal(), String.valueOf(e.getMessage()));
@@ -531,6 +535,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
      */
     public void announceHandOver() {
         announce(new PeerRequest.HandedOver());
+    }
+
+    /** Takes {@link #announceHandOver} back. */
+    public void announceBackInService() {
+        announce(new PeerRequest.BackInService());
     }
 
     /** Sends the member list to the other agents now. Blocks for up to {@link #GOODBYE_TIMEOUT}. */

@@ -55,4 +55,9 @@ final class PeerReports {
     synchronized List<Hosts.Host> all() {
         return List.copyOf(hosts.values());
     }
+
+    /** Notes that an agent's maintenance is over, so that its loss is no longer taken for a planned one. */
+    synchronized void backInService(String agent) {
+        hosts.computeIfPresent(agent, (_, host) -> host.backInService());
+    }
 }

@@ -185,7 +185,8 @@ final class Story {
         Dockerd engine = engines.get(host);
         String swarm = engine == null
                 ? "swarm.enabled = false"
-                : "swarm { docker-host = \"%s\", heal { hold = 5s, patience = 0s } }".formatted(engine.url());
+                : "swarm { docker-host = \"%s\", heal { hold = 5s, patience = 0s }, %s }"
+                        .formatted(engine.url(), engine.restartSetting());
         return """
             holdfast {
               vrrp {
@@ -352,7 +353,7 @@ final class Story {
                 () -> WebPages.read(second, second, WebPages.NAME).equals(second.name()));
         timeline.event("\"web\" runs on " + name(second) + " again after "
                 + Duration.between(gone, Instant.now()).toSeconds() + " s");
-        timeline.note("A host whose ports were silent must answer for half a minute before it gets the address back.");
+
         Await.until("answers of " + second, RAFT, () -> client.answering().equals(Optional.of(second.name())));
         timeline.event(VIP + " is back on " + name(second));
         // Any earlier return would save the data by luck.

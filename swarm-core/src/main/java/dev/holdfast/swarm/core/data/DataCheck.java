@@ -63,12 +63,15 @@ public final class DataCheck {
         }
         // A recovery is never refused: its force has stopped or given up these tasks already.
         List<String> nodes = wish.call() instanceof Call.Drain drain ? drain.nodeIds() : List.of(map.nodeId());
-        // While the only manager is away, any node may miss its heartbeats.
+        // While the only manager is away, any node may miss its heartbeats. A service that does not run may start
+        // anywhere.
         boolean anyNode = world.engine().leadsAlone() && nodes.contains(map.nodeId());
         return pin(ties(
                 all.stream()
                         .filter(one -> !one.spec().oneShot()
-                                && (anyNode || nodes.stream().anyMatch(node -> isOn(one, node, map)))),
+                                && (anyNode
+                                        || !map.runs(one.service())
+                                        || nodes.stream().anyMatch(node -> isOn(one, node, map)))),
                 map));
     }
 

@@ -17,6 +17,9 @@ public sealed interface PeerRequest {
     /** An operator handed over this host's address, perhaps for maintenance: answered with {@link PeerReply.Done}. */
     record HandedOver() implements PeerRequest {}
 
+    /** An operator has ended this host's maintenance: answered with {@link PeerReply.Done}. */
+    record BackInService() implements PeerRequest {}
+
     /**
      * Asks for the status that people read: answered with {@link PeerReply.Status}.
      *

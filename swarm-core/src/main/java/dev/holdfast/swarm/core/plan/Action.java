@@ -68,7 +68,7 @@ public enum Action implements LabelledEnum {
 
     // Data.
     /** Ties services to the hosts with their data. */
-    PIN(Call.Pin.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
+    PIN(Call.Pin.class, Scope.ENGINE, new Limit(240, Duration.ofMillis(250)), Step.FINISHES),
     /** Removes these pins. It takes its turn, because another host may be relying on them. */
     UNPIN(Call.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.FINISHES),
     ;

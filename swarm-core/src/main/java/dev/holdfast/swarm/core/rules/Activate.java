@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
@@ -55,6 +56,10 @@ final class Activate implements Rule {
             Moment ready = world.timers().nodes().healthSince(node);
             Moment since = Moment.later(ready, drained.orElse(ready));
             Moment tasksEnded = since.plus(waitForOldTasks(node, workload, world));
+            if (!node.id().equals(world.nodeId())) {
+                // An agent that has just started has not heard the node's own list of tasks yet.
+                tasksEnded = Moment.later(tasksEnded, world.timers().started().plus(SwarmSnapshot.MAX_AGE));
+            }
             if (awaitsRestart(node, world) && since.isWithin(MAX_WAIT_FOR_RESTART, world.now())) {
                 waiting = new Plan.Wait(Reason.RECOVERING, node.name(), since.plus(MAX_WAIT_FOR_RESTART));
             } else if (world.now().isBefore(tasksEnded)) {
@@ -93,7 +98,7 @@ final class Activate implements Rule {
 
     private static boolean awaitsRestart(SwarmNode node, World world) {
         if (!node.id().equals(world.nodeId())) {
-            return RejoinGossip.cutOffNodes(world).contains(node);
+            return RejoinGossip.awaitsRestart(node, world);
         }
         return Recovery.of(world)
                 .filter(recovery -> recovery.phase() != Recovery.Phase.ACTIVATE)

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Question;
@@ -80,7 +81,8 @@ final class Pin implements Rule {
         return world.history()
                 .last(Action.FORCE)
                 .filter(force -> world.engine().leadsAlone()
-                        || (force.result() != Result.FAILURE && force.ended().isWithin(BRING_BACK, world.now())));
+                        || (force.result() != Result.FAILURE
+                                && force.ended().isWithin(Recovery.MAX_DURATION, world.now())));
     }
 
     /** This host's own tasks are replaced within seconds. So their pins come from the journal, without a look at the services. */

@@ -28,6 +28,7 @@ import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -49,7 +50,7 @@ public final class RejoinGossip implements Rule {
 
     private static final Duration EVERY = Duration.ofSeconds(3);
     private static final Duration IDLE = Duration.ofSeconds(15);
-    private static final int MAX_TRIES = 2;
+    private static final int MAX_TRIES = 3;
 
     @Override
     public Plan decide(World world) {
@@ -115,7 +116,7 @@ public final class RejoinGossip implements Rule {
                 .filter(restart -> restart.ended().isWithin(forceAge, world.now()))
                 .map(History.Entry::result)
                 .toList();
-        return tries.size() < MAX_TRIES && !tries.contains(Result.SUCCESS);
+        return Collections.frequency(tries, Result.FAILURE) < MAX_TRIES && !tries.contains(Result.SUCCESS);
     }
 
     /** An empty list proves nothing: the daemon has no gossip, or the Swarm has no ingress network. */
@@ -128,7 +129,31 @@ public final class RejoinGossip implements Rule {
     // The healer's side.
 
     static List<Need> needsOfHealer(World world) {
-        return requesters(world).findAny().isEmpty() ? List.of() : List.of(new Need(new Question.GossipPeers(), EVERY));
+        return requesters(world).findAny().isEmpty()
+                        && world.nodes().stream().noneMatch(node -> wasDrainedOnRequest(node, world))
+                ? List.of()
+                : List.of(new Need(new Question.GossipPeers(), EVERY));
+    }
+
+    /** {@return whether a node that was drained on its request is not back in the gossip yet} */
+    static boolean awaitsRestart(SwarmNode node, World world) {
+        return wasDrainedOnRequest(node, world)
+                && world.value(new Question.GossipPeers())
+                        .filter(peers -> peers.contains(node.hostAddress()))
+                        .isEmpty();
+    }
+
+    private static boolean wasDrainedOnRequest(SwarmNode node, World world) {
+        return node.isDrainedByHoldfast() && requestedDrains(node, world) > 0;
+    }
+
+    private static long requestedDrains(SwarmNode node, World world) {
+        return Recovery.of(world).stream()
+                .flatMap(recovery -> recovery.steps().of(Action.DRAIN).stream())
+                .filter(step -> step.result() != Result.FAILURE
+                        && step.act().reason() == Reason.OVERLAY_SPLIT
+                        && ((Call.Drain) step.call()).nodeIds().contains(node.id()))
+                .count();
     }
 
     private static Stream<String> requesters(World world) {
@@ -139,7 +164,7 @@ public final class RejoinGossip implements Rule {
     }
 
     /** {@return the nodes whose agents ask for a drain, and which this host does not gossip with either} */
-    static List<SwarmNode> cutOffNodes(World world) {
+    private static List<SwarmNode> cutOffNodes(World world) {
         return requesters(world)
                 .flatMap(agent -> cutOffNode(agent, world).stream())
                 .toList();
@@ -150,8 +175,10 @@ public final class RejoinGossip implements Rule {
                 .named(agent)
                 .flatMap(host -> world.node(host.report().nodeId()))
                 .filter(node -> world.hosts().isAt(agent, node.hostAddress()) && lacksPeer(node.hostAddress(), world))
-                .filter(_ -> Recovery.of(world).isPresent()
-                        && world.workload().filter(NetworkCheck::usesOverlay).isPresent());
+                .filter(_ -> Recovery.of(world).isPresent() && world.workload().isPresent())
+                // The drain may have stopped the last task on an overlay network.
+                .filter(node -> wasDrainedOnRequest(node, world)
+                        || NetworkCheck.usesOverlay(world.workload().orElseThrow()));
     }
 
     static Plan drainOnRequest(World world) {
@@ -187,12 +214,7 @@ public final class RejoinGossip implements Rule {
                         Reason.CANNOT_RESTART, "it would end " + service.name() + ", whose restart policy is none"));
             }
         }
-        long drains = Recovery.of(world).orElseThrow().steps().of(Action.DRAIN).stream()
-                .filter(step -> step.result() == Result.SUCCESS
-                        && step.act().reason() == Reason.OVERLAY_SPLIT
-                        && ((Call.Drain) step.call()).nodeIds().contains(node.id()))
-                .count();
-        if (drains >= MAX_TRIES) {
+        if (requestedDrains(node, world) >= MAX_TRIES) {
             return Optional.of(new Plan.Refuse(Reason.LIMIT_REACHED, "drain"));
         }
         return Optional.ofNullable(DataCheck.beforeLeave(world, node.id())).filter(Plan.Refuse.class::isInstance);

@@ -71,6 +71,7 @@ final class StartService implements Rule {
                                         .filter(entry -> entry.result() != Result.UNKNOWN)
                                         .count()
                                 < MAX_TRIES
+                        && !service.changing()
                         && !tries.getLast().ended().isWithin(SOON.multipliedBy(2), world.now()));
     }
 }

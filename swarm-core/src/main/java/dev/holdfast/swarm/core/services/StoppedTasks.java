@@ -70,15 +70,14 @@ public final class StoppedTasks {
         return Map.copyOf(left);
     }
 
-    /** {@return whether a service may be started again} That replaces all its tasks, so none may run or have completed by itself. */
+    /** {@return whether a service may be started again} That replaces all its tasks, at its own pace, so none may have completed by itself. */
     public static boolean mayStart(SwarmService service, List<SwarmTask> own, Set<SwarmTask> left) {
         var slotOf = SwarmTask.bySlot(own);
         return service.wantsTasks()
                 && !service.oneShot()
                 && own.stream()
                         .filter(task -> !left.contains(task))
-                        .noneMatch(task -> (task.isWanted() && !isDelayed(task))
-                                || (task.state().equals("complete") && isLast(task, slotOf.apply(task))));
+                        .noneMatch(task -> task.state().equals("complete") && isLast(task, slotOf.apply(task)));
     }
 
     /** A drain uses one of {@code max_attempts}. A global service gets its task back with the node. */

@@ -86,6 +86,10 @@ public record Hosts(
             return new Host(report, heard, now, handedOver, engineDown);
         }
 
+        public Host backInService() {
+            return new Host(report, heard, left, null, engineDown);
+        }
+
         public Host handsOver(Moment now) {
             return new Host(report, heard, left, now, engineDown);
         }

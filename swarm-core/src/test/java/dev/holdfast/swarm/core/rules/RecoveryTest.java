@@ -214,6 +214,8 @@ class RecoveryTest {
         assertThat(RejoinGossip.answer("a4", host.scene.round().world())).isInstanceOf(PeerReply.Refused.class);
         assertThat(RejoinGossip.answer("a4", host.run(10).scene.world()) instanceof PeerReply.Done)
                 .isEqualTo(drains);
+        assertThat(host.run(30).calls()).doesNotContain("activate host4");
+        host.peers = Set.of("10.0.0.1", "10.0.0.4");
         assertThat(host.run(10).calls()).isEqualTo(SEQUENCE + (drains ? "; drain host4; activate host4" : ""));
     }
 
@@ -233,6 +235,6 @@ class RecoveryTest {
             // Its max_attempts are used up, so Swarm does not replace it.
             host.tasks.set(0, ForcedHost.task("t4", "m4", 1, "shutdown", "shutdown", host.now()));
         }
-        assertThat(host.run(30).calls()).endsWith(calls);
+        assertThat(host.run(100).calls()).endsWith(calls);
     }
 }

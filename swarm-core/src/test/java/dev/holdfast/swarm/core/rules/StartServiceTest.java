@@ -27,7 +27,7 @@ class StartServiceTest {
             long delay,     1, ^$
             never restart,  0, web 0/1 .healing stopped.*update --force web
             drained,        1, ^$
-            another runs,   0, web 1/2 .healing stopped
+            another runs,   1, ^$
             another done,   0, web 0/2 .healing stopped
             refused,        3, web 0/1 .healing stopped
             ends later,     0, done

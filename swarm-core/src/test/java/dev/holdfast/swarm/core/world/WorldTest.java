@@ -77,6 +77,7 @@ class WorldTest {
         "leaves wait HAS_LEADER, 0,",
         "hands-over, 0, has handed",
         "hands-over, 360,",
+        "hands-over back, 0,",
         "DOCKER_DOWN, 0, restarts its engine",
         "DOCKER_DOWN silent, 0, restarts its engine",
         "DOCKER_DOWN NO_LEADER, 0,",
@@ -89,6 +90,7 @@ class WorldTest {
             switch (step) {
                 case "leaves" -> host = host.leaves(now);
                 case "hands-over" -> host = host.handsOver(now);
+                case "back" -> host = host.backInService();
                 case "wait" -> now = now.plus(Duration.ofMinutes(3));
                 case "silent" -> host = host.reports(Scene.report(2, null, null), now);
                 default -> host = host.reports(Scene.report(2, SwarmState.valueOf(step), null), now);
