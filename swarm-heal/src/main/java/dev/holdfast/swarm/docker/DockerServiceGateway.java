@@ -288,6 +288,17 @@ public final class DockerServiceGateway implements ServiceGateway {
                             .put("NetworkMode", "none")
                             .putArray("VolumesFrom")
                             .add(task.container());
+                    // VolumesFrom alone does not protect the volume of a service's own mount, so each is also mounted
+                    // by name.
+                    for (String volume : Set.copyOf(original.path("Mounts").findValuesAsText("Name"))) {
+                        if (Mounts.isUnnamed(volume)) {
+                            body.withArray("/HostConfig/Mounts")
+                                    .addObject()
+                                    .put("Type", "volume")
+                                    .put("Source", volume)
+                                    .put("Target", "/holdfast-kept/" + volume);
+                        }
+                    }
                     return quick.command("POST", "/containers/create?name=" + name, body);
                 });
         boolean keptBefore = reply instanceof ApiReply.Refused<String>(int status, String _)

@@ -98,7 +98,11 @@ final class Mounts {
     }
 
     static boolean isUnnamed(ContainerMount mount) {
-        return UNNAMED.matcher(text(mount.getName())).matches();
+        return isUnnamed(text(mount.getName()));
+    }
+
+    static boolean isUnnamed(String volume) {
+        return UNNAMED.matcher(volume).matches();
     }
 
     private static DataLocation combine(Stream<DataLocation> mounts) {

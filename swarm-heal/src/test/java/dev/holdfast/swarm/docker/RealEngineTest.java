@@ -105,6 +105,37 @@ class RealEngineTest {
         }
     }
 
+    @Test
+    @Tag("soak")
+    void keepsTheUnnamedVolumesOfAnImageAndOfAMountUntilTheKeeperIsRemoved() throws Exception {
+        try (Engine engine = Engine.start(left, directory.resolve("a"))) {
+            EngineClient client = new EngineClient(engine.uri());
+            awaitState(engine, new DockerSwarmGateway(client), SwarmState.INACTIVE, new AtomicReference<>());
+            String image = directory.resolve("busybox.tar").toString();
+            Engine.run("tar", "-C", "/bin", "-cf", image, "busybox");
+            engine.docker("import", "--change=VOLUME /data", image, "box");
+            engine.docker(
+                    "run",
+                    "-d",
+                    "--name=task",
+                    "--network=none",
+                    "--mount=dst=/cache",
+                    "box",
+                    "/busybox",
+                    "sleep",
+                    "999");
+
+            assertThat(new DockerServiceGateway(client)
+                            .keepVolumes(new TaskContainer("task", "t1", "db", "db", "m1", false)))
+                    .isInstanceOf(ApiReply.Ok.class);
+            engine.docker("rm", "-fv", "task");
+            assertThat(engine.docker("volume", "ls", "-q")).hasLineCount(2);
+
+            engine.docker("rm", "-v", "holdfast-kept-db-task");
+            assertThat(engine.docker("volume", "ls", "-q")).isEmpty();
+        }
+    }
+
     /** docker-java's model is wrong about some of these options, and lacks others. */
     @Test
     @Tag("soak")

@@ -74,6 +74,14 @@ public final class RejoinGossip implements Rule {
 
     @Override
     public Duration grace(Plan.Act wish, World world) {
+        // After a crash during the restart, the node is still drained.
+        if (world.history()
+                .last(Action.RESTART_ENGINE)
+                .filter(restart ->
+                        restart.result() == Result.UNKNOWN && restart.ended().isWithin(MANAGER_GRACE, world.now()))
+                .isPresent()) {
+            return IDLE;
+        }
         return world.memory().roles().own().manager() ? MANAGER_GRACE : WORKER_GRACE;
     }
 
