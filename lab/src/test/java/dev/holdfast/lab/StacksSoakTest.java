@@ -52,6 +52,7 @@ class StacksSoakTest {
             assertThat(agent.log()).contains("docker rm -v " + keeper);
             healer.docker("cp", keeper + ":/data/starts", healer.host().folder().toString());
             healer.docker("rm", "-v", keeper);
+            healer.docker("volume", "rm", volume);
             assertThat(starts).doesNotExist();
         });
     }

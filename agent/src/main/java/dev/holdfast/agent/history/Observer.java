@@ -91,7 +91,7 @@ final class Observer {
                             key + "/volumes",
                             snapshot.self()
                                     + " keeps its tasks' old unnamed volumes in stopped containers. List them with docker ps -a -f label="
-                                    + ServiceGateway.KEPT_LABEL + ", and delete one with docker rm -v NAME",
+                                    + ServiceGateway.KEPT_LABEL + "; that label has the command that deletes them",
                             snapshot.now().since(entry.begun())));
                 }
             }

@@ -278,32 +278,31 @@ public final class DockerServiceGateway implements ServiceGateway {
     public ApiReply<String> keepVolumes(TaskContainer task) {
         DockerApi quick = new DockerApi(api.client(), KEEP_TIMEOUT);
         String name = "holdfast-kept-%s-%.12s".formatted(task.service(), task.container());
-        ApiReply<String> reply = quick.get("/containers/" + task.container() + "/json", JsonNode.class)
+        return quick.get("/containers/" + task.container() + "/json", JsonNode.class)
                 .then(original -> {
                     ObjectNode body = EngineJson.JSON.createObjectNode().put("Image", text(original, "Image"));
                     // If somebody starts this container, it must not write beside the service's new task.
                     body.putArray("Entrypoint").add("/holdfast-only-keeps-volumes");
-                    body.putObject("Labels").put(KEPT_LABEL, task.service());
-                    body.putObject("HostConfig")
+                    // Each volume is mounted by name, because VolumesFrom protects only those that the image declares.
+                    ArrayNode mounts = body.putObject("HostConfig")
                             .put("NetworkMode", "none")
-                            .putArray("VolumesFrom")
-                            .add(task.container());
-                    // VolumesFrom alone does not protect the volume of a service's own mount, so each is also mounted
-                    // by name.
-                    for (String volume : Set.copyOf(original.path("Mounts").findValuesAsText("Name"))) {
-                        if (Mounts.isUnnamed(volume)) {
-                            body.withArray("/HostConfig/Mounts")
-                                    .addObject()
+                            .putArray("Mounts");
+                    for (JsonNode mount : original.path("Mounts")) {
+                        if (Mounts.isUnnamed(text(mount, "Name"))) {
+                            mounts.addObject()
                                     .put("Type", "volume")
-                                    .put("Source", volume)
-                                    .put("Target", "/holdfast-kept/" + volume);
+                                    .put("Source", text(mount, "Name"))
+                                    .put("Target", text(mount, "Destination"));
                         }
                     }
-                    return quick.command("POST", "/containers/create?name=" + name, body);
+                    String removal = "docker rm -v " + name + " && docker volume rm "
+                            + String.join(" ", mounts.findValuesAsText("Source"));
+                    body.putObject("Labels").put(KEPT_LABEL, removal);
+                    ApiReply<String> reply = quick.command("POST", "/containers/create?name=" + name, body);
+                    boolean keptBefore = reply instanceof ApiReply.Refused<String>(int status, String _)
+                            && status == HttpURLConnection.HTTP_CONFLICT;
+                    return keptBefore ? new ApiReply.Ok<>(removal) : reply.map(_ -> removal);
                 });
-        boolean keptBefore = reply instanceof ApiReply.Refused<String>(int status, String _)
-                && status == HttpURLConnection.HTTP_CONFLICT;
-        return keptBefore ? new ApiReply.Ok<>(name) : reply.map(_ -> name);
     }
 
     static SwarmService service(EngineService service, DataLocation data) {

@@ -147,9 +147,9 @@ final class Executor {
 
     private String keepVolumes(TaskContainer task) {
         ApiReply<String> reply = ports.services().keepVolumes(task);
-        return reply instanceof ApiReply.Ok<String>(String name)
-                ? "the unnamed volumes of %s are kept in the stopped container %s. To delete them: docker rm -v %s"
-                        .formatted(task.service(), name, name)
+        return reply instanceof ApiReply.Ok<String>(String removal)
+                ? "the unnamed volumes of %s are kept in a stopped container. To delete them: %s"
+                        .formatted(task.service(), removal)
                 : "the unnamed volumes of " + task.service() + " could not be kept: " + reply.text();
     }
 

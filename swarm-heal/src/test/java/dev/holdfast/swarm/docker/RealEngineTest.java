@@ -131,7 +131,8 @@ class RealEngineTest {
             engine.docker("rm", "-fv", "task");
             assertThat(engine.docker("volume", "ls", "-q")).hasLineCount(2);
 
-            engine.docker("rm", "-v", "holdfast-kept-db-task");
+            String removal = engine.docker("ps", "-a", "--format={{.Label \"holdfast.kept\"}}");
+            Engine.run("env", "DOCKER_HOST=" + engine.uri(), "sh", "-c", removal);
             assertThat(engine.docker("volume", "ls", "-q")).isEmpty();
         }
     }
