@@ -33,7 +33,7 @@ public interface ServiceGateway {
     @Changes
     ApiReply<String> pin(String serviceId, String host);
 
-    /** Creates a stopped container that refers to a task's volumes, so that Docker does not delete them. {@return its name} Needs no leader. */
+    /** Creates a stopped container that mounts a task's unnamed volumes, so that Docker keeps them. {@return the command that deletes them} Needs no leader. */
     @Changes
     default ApiReply<String> keepVolumes(TaskContainer task) {
         return new ApiReply.NotAsked<>();
