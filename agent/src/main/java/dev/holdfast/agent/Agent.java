@@ -78,6 +78,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -93,14 +94,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A running agent. Connects the configuration, VRRP engine, trackers, hooks, HTTP, control socket and healing. */
+/**
+ * The running daemon and its composition root: creates the VRRP engine, health trackers, notify hooks, Swarm
+ * healing, the channel to other agents, the HTTP server and the control socket, and connects them.
+ *
+ * <p>{@link AgentSignalLoop} drives the life cycle: {@link #start}, any number of {@link #reload}s,
+ * {@link #stop}. VRRP starts first, so that loading the other components does not delay the first advertisement.
+ */
 public final class Agent {
     private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
 
     /** The timeout for a request to the VRRP engine. */
     private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The timeout for such a request during the start. A small host may be busy booting, and the JVM is still cold. */
+    /** The timeout for a request to the VRRP engine at startup, when the host may be busy booting. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
     /** How long the hand-overs of a planned stop may take together; VRRP version 2 takes 3 s at most. */
@@ -112,8 +119,8 @@ public final class Agent {
     /** How long all hooks together may run when the agent stops. */
     private static final Duration STOP_HOOKS_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Enough rehearsals for the JIT compiler to finish in the background. */
-    private static final int REHEARSALS_UNTIL_COMPILED = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
+    /** The number of simulated take-overs that gives the JIT compiler time to finish compiling the take-over code. */
+    private static final int FULL_WARM_UP_ITERATIONS = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
 
     private final ConfigWatch source;
     private final RunDir runDir;
@@ -144,9 +151,11 @@ public final class Agent {
     private final AtomicLong reloads = new AtomicLong();
     private final AtomicLong reloadsRefused = new AtomicLong();
     private volatile HoldfastConfig config;
-    private volatile AgentStatus.Configuration configuration =
+    private volatile AgentStatus.Configuration configStatus =
             new AgentStatus.Configuration("", List.of(), Optional.empty());
-    private volatile boolean applied;
+    /** Whether the VRRP engine has been configured and not yet stopped. */
+    private volatile boolean running;
+
     private volatile @Nullable StateFile stateFile;
     private volatile Runnable changeListener = () -> {};
     private @Nullable FolderLock stateLock;
@@ -158,7 +167,7 @@ public final class Agent {
             HoldfastConfig config,
             RunDir runDir,
             Path stateDir,
-            Function<EngineListener, VrrpEngineApi> engines) {
+            Function<EngineListener, VrrpEngineApi> engineFactory) {
         this.source = new ConfigWatch(source);
         this.config = config;
         this.runDir = runDir;
@@ -169,11 +178,11 @@ public final class Agent {
         this.views = new StatusViews(this::status, () -> this.config, this::otherAgents, this::members, history);
         this.statusFeed = new StatusPageFeed(views, scheduler);
         this.streams = new ServerSentEvents(statusFeed);
-        this.pages = new HttpPages(views, statusFeed, () -> this.config, this::isAlive, () -> applied);
+        this.pages = new HttpPages(views, statusFeed, () -> this.config, this::isAlive, () -> running);
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls);
         this.transitions = new TransitionLog(history::moved, mastership, trackers, this::publish, notifier::rivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
-        this.engine = engines.apply(transitions);
+        this.engine = engineFactory.apply(transitions);
         this.addresses = new AddressFollower(trackers, transitions::state, engine);
         this.swarm = new SwarmSupervisor(
                 stateDir,
@@ -181,9 +190,9 @@ public final class Agent {
                 new HealEventForwarder(swarmPolls, this::followServices),
                 this::otherAgents,
                 this::rivals);
-        this.cluster = new ClusterHost(
-                engine, config, () -> Path.of(configuration.file()), swarm::healer, addresses, stateDir);
-        this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::answer, cluster);
+        this.cluster =
+                new ClusterHost(engine, config, () -> Path.of(configStatus.file()), swarm::healer, addresses, stateDir);
+        this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::handlePeerRequest, cluster);
         this.maintenance = new Maintenance(stateDir, cluster, engine, peers);
         this.settings = new ClusterSettings(config, cluster.membership(), peers, effective -> {
             alerts.apply(effective.alerts());
@@ -199,18 +208,18 @@ public final class Agent {
     /**
      * Starts an agent.
      *
-     * @param runDir where control socket and state go; created if missing
-     * @param stateDir where healing stores its state
-     * @throws ConfigException if the configuration can't be used
-     * @throws RunFailure if the run-dir can't be used, another agent has it or the state-dir, or the engine can't
-     *     run here
+     * @param runDir the directory for the control sockets and the VRRP state file; created if missing
+     * @param stateDir the directory for state that must survive a reboot
+     * @throws ConfigException if the configuration is invalid
+     * @throws RunFailure if the run directory is unusable, another agent has locked either directory, or the VRRP
+     *     engine cannot run on this host
      */
     public static Agent start(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, RunFailure {
         return start(source, runDir, stateDir, VrrpEngineApi::open);
     }
 
     static Agent start(
-            ConfigSupplier source, Path runDir, Path stateDir, Function<EngineListener, VrrpEngineApi> engines)
+            ConfigSupplier source, Path runDir, Path stateDir, Function<EngineListener, VrrpEngineApi> engineFactory)
             throws ConfigException, RunFailure {
         LoadedConfig loaded = source.load();
         LogSetup.apply(loaded.config().log(), Path.of(loaded.positions().file()));
@@ -223,7 +232,7 @@ public final class Agent {
         }
         @Nullable Agent agent = null;
         try {
-            agent = new Agent(source, loaded.config(), lockedRunDir, stateDir, engines);
+            agent = new Agent(source, loaded.config(), lockedRunDir, stateDir, engineFactory);
             agent.open(loaded);
             return agent;
         } catch (EngineException | IllegalArgumentException | IOException e) {
@@ -237,7 +246,7 @@ public final class Agent {
     }
 
     private synchronized void open(LoadedConfig loaded) throws IOException {
-        lockState(config);
+        lockStateDir(config);
         LOG.info(
                 "holdfast {} starts on {}, instances: {}",
                 HoldfastVersion.current(),
@@ -249,21 +258,7 @@ public final class Agent {
                 runDir.path(),
                 () -> StateFile.lines(
                         config.vrrp(), transitions::state, transitions::priority, transitions::groupState));
-        applyRealTime(config.vrrp().realTime());
-        boolean rehearsesFirst = config.vrrp().isBusy();
-        if (rehearsesFirst) {
-            engine.rehearse(REHEARSALS_UNTIL_COMPILED);
-        }
-        cluster.apply(config, START_TIMEOUT);
-        applied = true;
-        if (!rehearsesFirst) {
-            // Runs in parallel with the rest of the start, which takes longer.
-            Thread.ofPlatform()
-                    .daemon()
-                    .name("rehearsal")
-                    .start(() -> engine.rehearse(VrrpEngine.REHEARSALS_TO_COMPILE));
-        }
-        trackers.apply(config.vrrp());
+        startVrrp();
         // The servers load many classes, and the first advert need not wait for that.
         control = ControlServer.open(
                 runDir,
@@ -279,7 +274,7 @@ public final class Agent {
                         maintenance,
                         this::reload));
         http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages, streams);
-        // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
+        // Healing starts last because the Docker client takes longest to load.
         applySwarmAndPeers(config);
         history.start();
         new ClusterMonitor(views, history, alerts)
@@ -291,21 +286,44 @@ public final class Agent {
                 () -> config.vrrp().isBusy());
     }
 
-    private void applySwarmAndPeers(HoldfastConfig wanted) {
+    /** Starts the VRRP instances and their trackers, and warms up the code that a take-over runs. */
+    private void startVrrp() {
+        applyRealTime(config.vrrp().realTime());
+        // At high advert rates, interpreted code misses its deadlines, so the warm-up has to finish first.
+        boolean warmUpFirst = config.vrrp().isBusy();
+        if (warmUpFirst) {
+            engine.rehearse(FULL_WARM_UP_ITERATIONS);
+        }
+        cluster.apply(config, START_TIMEOUT);
+        running = true;
+        if (!warmUpFirst) {
+            // The warm-up runs in parallel with the rest of the startup, which takes longer.
+            Thread.ofPlatform()
+                    .daemon()
+                    .name("rehearsal")
+                    .start(() -> engine.rehearse(VrrpEngine.REHEARSALS_TO_COMPILE));
+        }
+        trackers.apply(config.vrrp());
+    }
 
-        settings.apply(wanted);
-        peers.apply(wanted);
-        if (!wanted.peers().isOn()) {
+    private void applySwarmAndPeers(HoldfastConfig newConfig) {
+
+        settings.apply(newConfig);
+        peers.apply(newConfig);
+        if (!newConfig.peers().isOn()) {
             LOG.info("{}. To change that: {}", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN.replace("\n", "; "));
         }
     }
 
-    /** A refusal is only a warning: VRRP works without real-time scheduling unless all CPUs are busy. */
+    /**
+     * Turns real-time scheduling of the VRRP event loop on or off. If the kernel refuses, this only logs a warning,
+     * because VRRP works without it unless all CPUs are busy.
+     */
     private void applyRealTime(boolean realTime) {
-        // An event loop is an ordinary thread at first.
-        if (realTime || applied) {
-            // Before the first advert: on a busy host, a garbage collection without real-time scheduling stopped the
-            // event loop for 150 ms.
+        // The event loop starts with normal scheduling, so there is nothing to turn off at startup.
+        if (realTime || running) {
+            // Wait, so that the change precedes the first advert. Without real-time scheduling, a garbage collection
+            // on a busy host can pause the event loop for 150 ms.
             await(
                     engine.realTime(realTime)
                             .thenAccept(refused -> refused.ifPresent(reason ->
@@ -314,24 +332,28 @@ public final class Agent {
         }
     }
 
-    /** Checks scripts and other needs of the configuration in the background, to warn before they are used. */
+    /** Checks in the background that the scripts and other resources named in the configuration are usable. */
     private void checkHost(LoadedConfig loaded) {
         String file = loaded.positions().file();
-        configuration = new AgentStatus.Configuration(file, loaded.warnings(), Optional.empty());
+        configStatus = new AgentStatus.Configuration(file, loaded.warnings(), Optional.empty());
         Thread.ofPlatform().daemon().name("host-checks").start(() -> {
             List<ConfigWarning> hostWarnings = ConfigHostChecks.permanentWarnings(loaded, Host.ofThisHost());
             hostWarnings.forEach(warning -> LOG.warn("{}", warning.message()));
-            configuration = new AgentStatus.Configuration(
+            configStatus = new AgentStatus.Configuration(
                     file,
                     Stream.concat(loaded.warnings().stream(), hostWarnings.stream())
                             .toList(),
-                    configuration.refused());
+                    configStatus.refused());
         });
     }
 
-    /** Two agents in one folder would overwrite each other's state. Only healing and the channel need the lock. */
-    private void lockState(HoldfastConfig wanted) throws IOException {
-        if (stateLock != null || !(wanted.swarm().enabled() || wanted.peers().isOn())) {
+    /**
+     * Locks the state directory, so that two agents cannot overwrite each other's state. The lock is skipped if both
+     * healing and the peer channel are disabled.
+     */
+    private void lockStateDir(HoldfastConfig newConfig) throws IOException {
+        if (stateLock != null
+                || !(newConfig.swarm().enabled() || newConfig.peers().isOn())) {
             return;
         }
         try {
@@ -348,7 +370,7 @@ public final class Agent {
         return scheduler;
     }
 
-    /** Whether no instance sends more than one advert a second. */
+    /** Returns whether every instance has an advert interval of at least one second. */
     boolean advertisesSlowly() {
         return config.vrrp().specs().stream()
                 .allMatch(spec -> spec.advertInterval().toSeconds() >= 1);
@@ -356,7 +378,7 @@ public final class Agent {
 
     /** Reads the configuration again and applies it. If it is invalid, logs all faults and changes nothing. */
     public synchronized ReloadResult reload() {
-        if (!applied) {
+        if (!running) {
             return new ReloadResult(List.of("the agent is stopping"), List.of());
         }
         LoadedConfig loaded;
@@ -377,11 +399,11 @@ public final class Agent {
         HoldfastConfig next = loaded.config();
         logWarnings(loaded.warnings());
         try {
-            lockState(next);
+            lockStateDir(next);
         } catch (IOException e) {
             return refuseReload(e);
         }
-        // Removed instances still run their stop hooks, new ones already have theirs.
+        // Old and new hooks are both registered during the change, so removed instances still run their stop hooks.
         notifier.addHooks(NotifyHooks.bySubject(next));
         try {
             cluster.apply(next, ENGINE_TIMEOUT);
@@ -389,16 +411,16 @@ public final class Agent {
             notifier.replaceHooks(NotifyHooks.bySubject(config));
             return refuseReload(e);
         }
-        HoldfastConfig before = config;
+        HoldfastConfig previous = config;
         config = next;
-        if (before.vrrp().realTime() != next.vrrp().realTime()) {
+        if (previous.vrrp().realTime() != next.vrrp().realTime()) {
             applyRealTime(next.vrrp().realTime());
         }
         trackers.apply(next.vrrp());
         notifier.replaceHooks(NotifyHooks.bySubject(next));
         events.writeTo(next.vrrp().fifo());
         applySwarmAndPeers(next);
-        if (http != null && !before.http().equals(next.http())) {
+        if (http != null && !previous.http().equals(next.http())) {
             http.close();
             http = new HttpApi(next.http().listen(), next.http().allowedHosts(), pages, streams);
         }
@@ -418,11 +440,12 @@ public final class Agent {
     }
 
     private ReloadResult refuseReload(Exception reason) {
-        String why = String.valueOf(reason.getMessage());
+        String message = String.valueOf(reason.getMessage());
         reloadsRefused.incrementAndGet();
-        configuration = new AgentStatus.Configuration(configuration.file(), configuration.warnings(), Optional.of(why));
-        LOG.error("The new configuration can't be applied: {}: everything stays as it was", why);
-        return new ReloadResult(List.of(why), List.of());
+        configStatus =
+                new AgentStatus.Configuration(configStatus.file(), configStatus.warnings(), Optional.of(message));
+        LOG.error("The new configuration can't be applied: {}: everything stays as it was", message);
+        return new ReloadResult(List.of(message), List.of());
     }
 
     /**
@@ -432,10 +455,10 @@ public final class Agent {
     public synchronized void stop() {
         LOG.info("Leaving");
         settings.stop();
-        // A host that is leaving no longer speaks for the cluster.
+        // Alerts are left to the hosts that keep running.
         alerts.apply(AlertsConfig.OFF);
         trackers.close();
-        // An agent that is stopping must not force a Swarm.
+        // Healing stops before the hand-over, so that a stopping agent cannot start to re-form the Swarm.
         swarm.close();
         history.stop();
         peers.close();
@@ -445,7 +468,7 @@ public final class Agent {
         } catch (EngineException e) {
             LOG.error("The engine did not stop cleanly: {}", e.getMessage());
         }
-        applied = false;
+        running = false;
         history.close();
         scheduler.close();
         try {
@@ -492,15 +515,16 @@ public final class Agent {
         return swarm.healer().map(Reconciler::world).filter(Healers::isInDoubt).isPresent();
     }
 
+    /** Returns the addresses of other hosts that also claim to be MASTER of one of this host's instances. */
     private List<InetAddress> rivals() {
-        return instances().orElse(List.of()).stream()
+        return queryInstances().orElse(List.of()).stream()
                 .flatMap(vrrp -> vrrp.rival().stream()
                         .map(rival -> ClusterHost.onLink(rival, vrrp.spec().interfaceName())))
                 .distinct()
                 .toList();
     }
 
-    private PeerReply answer(String from, PeerRequest request) {
+    private PeerReply handlePeerRequest(String from, PeerRequest request) {
         return switch (request) {
             case PeerRequest.Status status -> views.answer(status);
             case PeerRequest.Notes notes -> history.answer(notes);
@@ -515,12 +539,15 @@ public final class Agent {
         return api == null || api.address() != null;
     }
 
-    /** {@return whether the event loop answers} A fault in healing must not get the agent killed. */
+    /**
+     * Returns whether the VRRP event loop responds. The systemd watchdog uses this check, which ignores healing so
+     * that a healing fault cannot get the agent killed.
+     */
     boolean isAlive() {
-        return instances().isPresent();
+        return queryInstances().isPresent();
     }
 
-    private Optional<List<InstanceStatus>> instances() {
+    private Optional<List<InstanceStatus>> queryInstances() {
         return engine.status()
                 .thenApply(Optional::of)
                 .exceptionally(_ -> Optional.empty())
@@ -528,47 +555,38 @@ public final class Agent {
                 .join();
     }
 
-    /** Takes a snapshot of the whole agent. Empty if the event loop does not answer within a second. */
+    /** Returns a snapshot of the whole agent, or empty if the VRRP event loop does not respond in time. */
     Optional<AgentStatus> status() {
-        CompletableFuture<List<InstanceStatus>> instances = engine.status();
-        CompletableFuture<EngineStatus> all = engine.engineStatus();
+        CompletableFuture<List<InstanceStatus>> instancesFuture = engine.status();
+        CompletableFuture<EngineStatus> engineStatus = engine.engineStatus();
         try {
+            // Routers for addresses that follow a Swarm service are reported apart from the configured instances.
+            List<AgentStatus.Instance> configuredInstances = new ArrayList<>();
+            List<InstanceStatus> serviceRouters = new ArrayList<>();
+            for (InstanceStatus instance : awaitStatus(instancesFuture)) {
+                String name = instance.spec().name();
+                if (ServiceRouters.isOne(name)) {
+                    serviceRouters.add(instance);
+                } else {
+                    configuredInstances.add(new AgentStatus.Instance(instance, trackers.contributions(name)));
+                }
+            }
             return Optional.of(new AgentStatus(
                     config.node(),
                     HoldfastVersion.current(),
-                    new AgentStatus.Configuration(
-                            configuration.file(),
-                            configuration.warnings(),
-                            source.fault().or(configuration::refused)),
-                    instances.get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).stream()
-                            .filter(vrrp -> !ServiceRouters.isOne(vrrp.spec().name()))
-                            .map(vrrp -> new AgentStatus.Instance(
-                                    vrrp, trackers.contributions(vrrp.spec().name())))
-                            .toList(),
-                    all.get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS),
-                    engine.rejectedByInterface().get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS),
+                    currentConfigStatus(),
+                    configuredInstances,
+                    awaitStatus(engineStatus),
+                    awaitStatus(engine.rejectedByInterface()),
                     trackers.all(),
                     notifier.totals(),
                     swarm.status().filter(_ -> !swarm.isWithoutDocker()),
                     peers.peersStatus(),
                     alerts.status(),
                     settings.status(),
-                    new MaintenanceStatus(
-                            maintenance.isOn(),
-                            members().members().stream()
-                                    .filter(Member::maintenance)
-                                    .toList()),
-                    new AgentStatus.ProcessCounters(
-                            reloads.get(),
-                            reloadsRefused.get(),
-                            LogSetup.dropped(),
-                            events.fifoLost(),
-                            isHttpOpen(),
-                            streams.refusals(),
-                            scheduler.failing()),
-                    instances.get().stream()
-                            .filter(vrrp -> ServiceRouters.isOne(vrrp.spec().name()))
-                            .toList()));
+                    maintenanceStatus(),
+                    processCounters(),
+                    serviceRouters));
         } catch (ExecutionException | TimeoutException e) {
             return Optional.empty();
         } catch (InterruptedException e) {
@@ -577,7 +595,34 @@ public final class Agent {
         }
     }
 
-    /** The state each instance entered last. */
+    private static <T> T awaitStatus(CompletableFuture<T> status)
+            throws ExecutionException, InterruptedException, TimeoutException {
+        return status.get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private AgentStatus.Configuration currentConfigStatus() {
+        return new AgentStatus.Configuration(
+                configStatus.file(), configStatus.warnings(), source.fault().or(configStatus::refused));
+    }
+
+    private MaintenanceStatus maintenanceStatus() {
+        return new MaintenanceStatus(
+                maintenance.isOn(),
+                members().members().stream().filter(Member::maintenance).toList());
+    }
+
+    private AgentStatus.ProcessCounters processCounters() {
+        return new AgentStatus.ProcessCounters(
+                reloads.get(),
+                reloadsRefused.get(),
+                LogSetup.dropped(),
+                events.fifoLost(),
+                isHttpOpen(),
+                streams.refusals(),
+                scheduler.failing());
+    }
+
+    /** Returns the current VRRP state of each configured instance, by instance name. */
     Map<String, VrrpState> roles() {
         return config.vrrp().instances().stream()
                 .map(InstanceConfig::spec)
@@ -597,7 +642,7 @@ public final class Agent {
         return peers.peers();
     }
 
-    /** Runs on the event loop. */
+    /** Passes a VRRP transition on to hooks, the notify FIFO and healing. Runs on the VRRP event loop. */
     private void publish(NotifyEvent transition) {
         if (!ServiceRouters.isOne(transition.name())) {
             notifier.transition(transition);
@@ -607,14 +652,17 @@ public final class Agent {
         stateMayHaveChanged();
     }
 
+    /** Updates the addresses that follow Swarm services, and publishes the healer's report to the other agents. */
     private void followServices(Following latest) {
-        addresses.follow(latest).ifPresent(news -> swarm.healer().ifPresent(loop -> loop.tell(news)));
+        addresses
+                .follow(latest)
+                .ifPresent(observation -> swarm.healer().ifPresent(reconciler -> reconciler.tell(observation)));
         peers.publish(latest.report());
     }
 
-    private void onPriorityChanged(String instance, EffectivePriority now) {
-        CompletableFuture<Void> _ = engine.track(instance, now);
-        priorityChanges.update(config.vrrp(), instance, now.priority());
+    private void onPriorityChanged(String instance, EffectivePriority priority) {
+        CompletableFuture<Void> _ = engine.track(instance, priority);
+        priorityChanges.update(config.vrrp(), instance, priority.priority());
         stateMayHaveChanged();
     }
 

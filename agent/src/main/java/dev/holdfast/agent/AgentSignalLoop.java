@@ -22,14 +22,19 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs an agent until TERM or INT stops it. A second such signal skips the hand-over. HUP reloads. */
+/**
+ * Runs an {@link Agent} as a daemon: handles POSIX signals and reports the agent's state to systemd.
+ *
+ * <p>SIGHUP reloads the configuration. SIGTERM and SIGINT hand the addresses over to another host and stop the
+ * agent; a second such signal skips the hand-over.
+ */
 final class AgentSignalLoop {
     private static final Logger LOG = LoggerFactory.getLogger(AgentSignalLoop.class);
 
     /** The time limit for a stop, because a kernel call may hang forever. */
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
-    /** What a signal asks for. */
+    /** The action that a signal requests from the main thread. */
     enum SignalRequest {
         RELOAD,
         LEAVE
@@ -39,7 +44,7 @@ final class AgentSignalLoop {
 
     /** Blocks until the agent has stopped; throws only if it could not start. */
     static void run(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, RunFailure {
-        // First, so that a signal during the start is queued and handled afterwards.
+        // The handlers are installed first, so that a signal during startup is queued and handled afterwards.
         BlockingQueue<SignalRequest> requests = new LinkedBlockingQueue<>();
         onSignal("TERM", () -> requests.add(SignalRequest.LEAVE));
         onSignal("INT", () -> requests.add(SignalRequest.LEAVE));
@@ -75,12 +80,12 @@ final class AgentSignalLoop {
         agent.stop();
     }
 
-    /** A second stop signal skips the hand-over. Halts the process if the stop takes too long. */
+    /** Skips the hand-over if a second stop signal arrives, and halts the JVM if the stop times out. */
     private static void superviseStop(Agent agent, BlockingQueue<SignalRequest> requests) {
-        long end = System.nanoTime() + STOP_TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
         try {
-            for (long left = STOP_TIMEOUT.toNanos(); left > 0; left = end - System.nanoTime()) {
-                if (requests.poll(left, TimeUnit.NANOSECONDS) == SignalRequest.LEAVE) {
+            for (long remaining = STOP_TIMEOUT.toNanos(); remaining > 0; remaining = deadline - System.nanoTime()) {
+                if (requests.poll(remaining, TimeUnit.NANOSECONDS) == SignalRequest.LEAVE) {
                     agent.skipHandOver();
                 }
             }
@@ -111,8 +116,8 @@ final class AgentSignalLoop {
             Method handle = signal.getMethod("handle", signal, handler);
             Object ignored = handler.getField("SIG_IGN").get(null);
             if (ignored.equals(handle.invoke(null, namedSignal, proxy))) {
-                // The JVM keeps ignoring what nohup or a shell's background job ignores, but the agent needs HUP and
-                // INT.
+                // The JVM installs no handler for a signal that the parent process ignored, as nohup and background
+                // jobs do. Restore the default disposition and try again.
                 Libc.resetSignal((int) signal.getMethod("getNumber").invoke(namedSignal));
                 Object _ = handle.invoke(null, namedSignal, proxy);
             }

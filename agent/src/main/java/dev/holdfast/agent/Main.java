@@ -10,7 +10,7 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** The program {@code holdfast}. */
+/** The entry point of the {@code holdfast} executable, for both the daemon and the client commands. */
 public final class Main {
     private Main() {}
 
@@ -19,11 +19,11 @@ public final class Main {
         PrintWriter out = new PrintWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8));
         PrintWriter err = new PrintWriter(new OutputStreamWriter(System.err, StandardCharsets.UTF_8));
         ExitCode code = run(out, err, args);
-        // The agent is done, so the exit may end threads that still hang.
+        // Exit explicitly, so that a hung non-daemon thread cannot keep the JVM alive.
         System.exit(code.number());
     }
 
-    /** The same without the exit. */
+    /** Runs the command and returns its exit code without exiting. */
     static ExitCode run(PrintWriter out, PrintWriter err, String... args) {
         return Cli.ofThisProcess(Main::runAgent, out, err).run(args);
     }
@@ -33,7 +33,7 @@ public final class Main {
         try {
             AgentSignalLoop.run(source, runDir, stateDir);
         } finally {
-            // Before the reason of a failure is printed, so that it comes last.
+            // Flush the log now, so that the caller's error message is the last line of output.
             LogSetup.flush();
         }
     }

@@ -11,11 +11,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the installation of signal handlers by sending real signals to a child JVM. */
 @Timeout(30)
 class AgentSignalLoopTest {
-    /** Runs in a process of its own: says what it hears, for a while. */
-    static final class Listener {
-        private Listener() {}
+    /** The child JVM's main class. It prints the name of each signal that it receives. */
+    static final class SignalPrinter {
+        private SignalPrinter() {}
 
         public static void main(String[] args) throws InterruptedException {
             for (String name : List.of("HUP", "INT", "TERM")) {
@@ -28,7 +29,7 @@ class AgentSignalLoopTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"HUP", "INT", "TERM"})
-    void aSignalIsHeardAlsoWhereTheParentIgnoredIt(String signal) throws Exception {
+    void handlesSignalThatParentProcessIgnored(String signal) throws Exception {
         Process process = new ProcessBuilder(
                         "/bin/sh",
                         "-c",
@@ -38,16 +39,16 @@ class AgentSignalLoopTest {
                         "--enable-native-access=ALL-UNNAMED",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        Listener.class.getName())
+                        SignalPrinter.class.getName())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
-        try (BufferedReader heard = process.inputReader()) {
-            assertThat(heard.readLine()).isEqualTo("ready");
+        try (BufferedReader childOutput = process.inputReader()) {
+            assertThat(childOutput.readLine()).isEqualTo("ready");
             assertThat(new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + process.pid())
                             .start()
                             .waitFor())
                     .isZero();
-            assertThat(heard.readLine()).isEqualTo(signal);
+            assertThat(childOutput.readLine()).isEqualTo(signal);
         } finally {
             process.destroyForcibly().waitFor(5, TimeUnit.SECONDS);
         }

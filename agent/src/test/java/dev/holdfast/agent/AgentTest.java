@@ -35,6 +35,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,26 +49,32 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The wiring, on a real configuration file, with an engine that has no network. */
+/**
+ * Tests how {@link Agent} connects its components, with a real configuration file, control socket and HTTP
+ * server, and a {@link FakeVrrpHost} in place of the network.
+ *
+ * <p>Each test starts with one instance, VI_1, at priority 100. Its hook appends every transition to a log file,
+ * and its tracker script lowers the priority by 30 while the file {@code unhealthy} exists.
+ */
 @Timeout(60)
 class AgentTest {
     @TempDir
     private Path folder;
 
     private final AtomicReference<FakeVrrpHost> engine = new AtomicReference<>();
-    private Path file;
-    private Path log;
+    private Path configFile;
+    private Path hookLog;
     private int port;
     private Agent agent;
 
     @BeforeEach
     void start() throws Exception {
-        file = folder.resolve("holdfast.conf");
-        log = folder.resolve("notify.log");
+        configFile = folder.resolve("holdfast.conf");
+        hookLog = folder.resolve("notify.log");
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
         }
-        write(100, "VI_1");
+        writeConfig(100, "VI_1");
         agent = launch(folder.resolve("run"));
     }
 
@@ -79,12 +86,12 @@ class AgentTest {
     }
 
     @Test
-    void aTransitionReachesStateFileHooksAndStatus() throws Exception {
+    void publishesTransitionToStateFileHooksAndStatus() throws Exception {
         assertThat(engine.get().realTime).isTrue();
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
-        await().until(() -> state().equals("INSTANCE VI_1 MASTER 100\n"));
-        await().until(() -> read(log).equals("INSTANCE VI_1 BACKUP 100\nINSTANCE VI_1 MASTER 100\n"));
-        JsonNode status = ask();
+        await().until(() -> readStateFile().equals("INSTANCE VI_1 MASTER 100\n"));
+        await().until(() -> read(hookLog).equals("INSTANCE VI_1 BACKUP 100\nINSTANCE VI_1 MASTER 100\n"));
+        JsonNode status = fetchStatus();
         assertThat(status.at("/instances/0/state").asText()).isEqualTo("MASTER");
         assertThat(status.at("/instances/0/rejected/auth_data").asLong()).isEqualTo(3);
         assertThat(status.at("/instances/0/vipConflicts/0/mac").asText()).isEqualTo("02:00:00:00:00:07");
@@ -98,13 +105,13 @@ class AgentTest {
         assertThat(status.toString()).doesNotContain("s3cret");
     }
 
-    /** Code that runs for the first time is too slow for them, and they would lose the role to their own host's lateness. */
+    /** Interpreted code cannot keep up with 60 instances at 10 ms, and late adverts would cost the MASTER role. */
     @Test
-    void manyFastInstancesStartAfterTheRehearsal() throws Exception {
+    void warmsUpBeforeStartingManyFastInstances() throws Exception {
         assertThat(engine.get().rehearsedFirst).isFalse();
         agent.stop();
         Files.writeString(
-                file,
+                configFile,
                 "holdfast { http.listen = \"127.0.0.1:%d\", swarm.enabled = false, vrrp.version = 3 }\n".formatted(port)
                         + IntStream.rangeClosed(1, 60).mapToObj("""
                                 holdfast.vrrp.instances.VI_%1$d {
@@ -116,9 +123,9 @@ class AgentTest {
     }
 
     @Test
-    void theFifoReportsEveryTransitionUpToTheLast() throws Exception {
+    void writesEveryTransitionToFifoIncludingStop() throws Exception {
         Path fifo = folder.resolve("fifo");
-        Files.writeString(file, read(file) + "holdfast.vrrp.notify.fifo = \"" + fifo + "\"\n");
+        Files.writeString(configFile, read(configFile) + "holdfast.vrrp.notify.fifo = \"" + fifo + "\"\n");
         agent.reload();
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
         try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
@@ -129,9 +136,9 @@ class AgentTest {
     }
 
     @Test
-    void aSyncGroupHasItsOwnHooksEventsAndPlaceInTheStatus() throws Exception {
+    void publishesSyncGroupTransitionToHooksFifoAndStatus() throws Exception {
         Path fifo = folder.resolve("fifo");
-        Files.writeString(file, read(file) + """
+        Files.writeString(configFile, read(configFile) + """
                 holdfast.vrrp {
                   notify.fifo = "%s"
                   groups.VI_1 {
@@ -140,137 +147,139 @@ class AgentTest {
                     notify.any = [["/bin/sh", "-c", "echo $* >>%s", "sh"]]
                   }
                 }
-                """.formatted(fifo, log, log));
+                """.formatted(fifo, hookLog, hookLog));
         agent.reload();
         engine.get().groupEnter("VI_1", VrrpState.MASTER);
-        await().until(() -> state().equals("INSTANCE VI_1 BACKUP 100\nGROUP VI_1 MASTER 0\n"));
-        // The hooks of the member run beside those of its group: nothing says who is first.
+        await().until(() -> readStateFile().equals("INSTANCE VI_1 BACKUP 100\nGROUP VI_1 MASTER 0\n"));
+        // The member's hook and the group's hooks run concurrently, so the member's line is ignored.
         await().until(() ->
-                read(log).replace("INSTANCE VI_1 BACKUP 100\n", "").equals("master\nGROUP VI_1 MASTER 0\n"));
+                read(hookLog).replace("INSTANCE VI_1 BACKUP 100\n", "").equals("master\nGROUP VI_1 MASTER 0\n"));
         try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
             assertThat(pipe.readLine()).isEqualTo("GROUP \"VI_1\" MASTER 0");
         }
-        JsonNode status = ask();
+        JsonNode status = fetchStatus();
         assertThat(status.at("/groups/0/state").asText()).isEqualTo("MASTER");
         assertThat(status.at("/groups/0/members/0").asText()).isEqualTo("VI_1");
-        await().until(() -> ask().at("/groups/0/hooks/succeeded").asLong() == 2);
+        await().until(() -> fetchStatus().at("/groups/0/hooks/succeeded").asLong() == 2);
         assertThat(status.at("/startsAt").isNull()).isTrue();
         assertThat(HostStatusText.of(Reports.read(status, HostReport.class), Clock.systemUTC()))
                 .containsPattern("""
                         GROUP +STATE +SINCE +MEMBERS
                         VI_1 +MASTER +\\d+ \\w+ ago \\(2026-01-0. .*\\) +VI_1
                         """);
-        assertThat(get("/metrics").body()).contains("holdfast_vrrp_group_state{group=\"VI_1\"} 2.0");
+        assertThat(httpGet("/metrics").body()).contains("holdfast_vrrp_group_state{group=\"VI_1\"} 2.0");
     }
 
     @Test
-    void theStatusSaysUntilWhenInstancesOnlyListen() throws Exception {
-        engine.get().startsAt = Optional.of(java.time.Instant.parse("2026-01-02T03:05:00.5Z"));
-        assertThat(HostStatusText.of(Reports.read(ask(), HostReport.class), Clock.systemUTC()))
+    void showsEndOfStartupDelayInStatus() throws Exception {
+        engine.get().startsAt = Optional.of(Instant.parse("2026-01-02T03:05:00.5Z"));
+        assertThat(HostStatusText.of(Reports.read(fetchStatus(), HostReport.class), Clock.systemUTC()))
                 .containsPattern("All instances only listen until 2026-01-0. ..:05:00 \\(startup-delay\\)\n");
     }
 
     @Test
-    void changesOfThePriorityGoToTheStreamsOfThoseWhoWantThem() throws Exception {
+    void writesPriorityChangesToFifoWhenEnabled() throws Exception {
         Path fifo = folder.resolve("fifo");
         Files.writeString(
-                file,
-                read(file) + "holdfast.vrrp { notify.fifo = \"" + fifo
+                configFile,
+                read(configFile) + "holdfast.vrrp { notify.fifo = \"" + fifo
                         + "\", instances.VI_1.notify-priority-changes = true }\n");
         agent.reload();
         await().until(() -> engine.get().tracked.containsKey("VI_1"));
-        Files.createFile(folder.resolve("ill"));
+        Files.createFile(folder.resolve("unhealthy"));
         try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
             assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" BACKUP_PRIORITY 70");
             engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
             assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER 70");
-            Files.delete(folder.resolve("ill"));
+            Files.delete(folder.resolve("unhealthy"));
             assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER_PRIORITY 100");
         }
-        // Hooks are for transitions.
-        assertThat(read(log)).doesNotContain("PRIORITY");
+        // Hooks run only for state transitions.
+        assertThat(read(hookLog)).doesNotContain("PRIORITY");
     }
 
     @Test
-    void aFailingTrackerReachesTheEngineAndTheStateFile() throws IOException {
+    void lowersPriorityWhenTrackerFails() throws IOException {
         await().until(() -> engine.get().tracked.get("VI_1").priority() == 100);
-        Files.createFile(folder.resolve("ill"));
+        Files.createFile(folder.resolve("unhealthy"));
         await().until(() -> engine.get().tracked.get("VI_1").priority() == 70);
-        await().until(() -> state().equals("INSTANCE VI_1 BACKUP 70\n"));
+        await().until(() -> readStateFile().equals("INSTANCE VI_1 BACKUP 70\n"));
     }
 
     @Test
-    void aReloadAppliesWhatChangedAndStopsWhatIsGone() throws IOException {
-        write(180, "VI_2", 52);
+    void reloadStartsNewInstancesAndStopsRemovedOnes() throws IOException {
+        writeConfig(180, "VI_2", 52);
         agent.reload();
         assertThat(engine.get().specs()).extracting(InstanceSpec::name).containsExactly("VI_2");
-        await().until(() -> state().equals("INSTANCE VI_2 BACKUP 180\n"));
-        await().until(() -> read(log)
+        await().until(() -> readStateFile().equals("INSTANCE VI_2 BACKUP 180\n"));
+        await().until(() -> read(hookLog)
                 .lines()
                 .toList()
-                .containsAll(java.util.List.of(
-                        "INSTANCE VI_1 BACKUP 100", "INSTANCE VI_1 STOP 100", "INSTANCE VI_2 BACKUP 180")));
+                .containsAll(
+                        List.of("INSTANCE VI_1 BACKUP 100", "INSTANCE VI_1 STOP 100", "INSTANCE VI_2 BACKUP 180")));
     }
 
     @Test
-    void anInstanceWithAnotherNameKeepsItsRole() throws IOException {
+    void keepsRoleOfRenamedInstance() throws IOException {
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
-        write(100, "Gateway");
+        writeConfig(100, "Gateway");
         agent.reload();
-        await().until(() -> state().equals("INSTANCE Gateway MASTER 100\n"));
+        await().until(() -> readStateFile().equals("INSTANCE Gateway MASTER 100\n"));
         assertThat(agent.roles()).isEqualTo(Map.of("Gateway", VrrpState.MASTER));
     }
 
     @Test
-    void aReloadOfAWrongFileChangesNothing() throws Exception {
+    void keepsConfigurationWhenReloadedFileIsInvalidOrMissing() throws Exception {
         var before = engine.get().specs();
-        write(300, "VI_1");
+        writeConfig(300, "VI_1");
         agent.reload();
         assertThat(engine.get().specs()).isEqualTo(before);
-        assertThat(ask().at("/process/reloadsRefused").asLong()).isEqualTo(1);
-        Files.delete(file);
+        assertThat(fetchStatus().at("/process/reloadsRefused").asLong()).isEqualTo(1);
+        Files.delete(configFile);
         agent.reload();
-        assertThat(ask().at("/process/reloadsRefused").asLong()).isEqualTo(2);
+        assertThat(fetchStatus().at("/process/reloadsRefused").asLong()).isEqualTo(2);
         assertThat(engine.get().specs()).isEqualTo(before);
     }
 
     @Test
-    void theReloadCommandPrintsTheFaultsOrAppliesTheFile() throws Exception {
+    void reloadCommandPrintsFaultsOrAppliesFile() throws Exception {
         StringWriter printed = new StringWriter();
         Cli cli = new Cli((_, _, _) -> {}, new PrintWriter(printed), new PrintWriter(printed));
         String[] reload = {"reload", "--run-dir", folder.resolve("run").toString()};
 
-        write(300, "VI_2");
+        writeConfig(300, "VI_2");
         assertThat(cli.run(reload)).isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(printed.toString()).contains("error: " + file, "priority = 300 is not accepted", "Not reloaded");
-        assertThat(problems()).contains("configuration-refused");
+        assertThat(printed.toString())
+                .contains("error: " + configFile, "priority = 300 is not accepted", "Not reloaded");
+        assertThat(problemCodes()).contains("configuration-refused");
 
-        write(120, "VI_2");
+        writeConfig(120, "VI_2");
         assertThat(cli.run(reload)).isEqualTo(ExitCode.DONE);
-        assertThat(ask().at("/instances/0/name").asText()).isEqualTo("VI_2");
-        assertThat(problems()).doesNotContain("configuration-refused");
+        assertThat(fetchStatus().at("/instances/0/name").asText()).isEqualTo("VI_2");
+        assertThat(problemCodes()).doesNotContain("configuration-refused");
     }
 
     @Test
-    void aFailedMessageIsAWarningAndOnlyAnErrorFailsTheCheck() throws Exception {
-        assertThat(exitOf("alerts test")).isEqualTo(ExitCode.FAILED);
-        // The fake host has an address conflict on each instance.
-        Files.writeString(file, "holdfast { vrrp = null, alerts.command = /usr/bin/false }", StandardOpenOption.APPEND);
-        assertThat(exitOf("reload")).isEqualTo(ExitCode.DONE);
-        assertThat(exitOf("alerts test")).isEqualTo(ExitCode.FAILED);
-        assertThat(problems()).contains("alerts-failing");
-        assertThat(exitOf("status --check localhost")).isEqualTo(ExitCode.DONE);
+    void statusCheckFailsOnErrorsButNotOnUndeliveredAlerts() throws Exception {
+        assertThat(runCommand("alerts test")).isEqualTo(ExitCode.FAILED);
+        // Remove all instances, because the fake engine reports an address conflict (an error) for each.
+        Files.writeString(
+                configFile, "holdfast { vrrp = null, alerts.command = /usr/bin/false }", StandardOpenOption.APPEND);
+        assertThat(runCommand("reload")).isEqualTo(ExitCode.DONE);
+        assertThat(runCommand("alerts test")).isEqualTo(ExitCode.FAILED);
+        assertThat(problemCodes()).contains("alerts-failing");
+        assertThat(runCommand("status --check localhost")).isEqualTo(ExitCode.DONE);
 
-        write(300, "VI_2");
-        assertThat(exitOf("reload")).isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(exitOf("status")).isEqualTo(ExitCode.DONE);
-        assertThat(exitOf("status --check")).isEqualTo(ExitCode.FAILED);
-        assertThat(exitOf("status --check --json localhost")).isEqualTo(ExitCode.FAILED);
+        writeConfig(300, "VI_2");
+        assertThat(runCommand("reload")).isEqualTo(ExitCode.CONFIGURATION);
+        assertThat(runCommand("status")).isEqualTo(ExitCode.DONE);
+        assertThat(runCommand("status --check")).isEqualTo(ExitCode.FAILED);
+        assertThat(runCommand("status --check --json localhost")).isEqualTo(ExitCode.FAILED);
     }
 
-    private ExitCode exitOf(String line) {
-        PrintWriter unread = new PrintWriter(new StringWriter());
-        return new Cli((_, _, _) -> {}, unread, unread)
+    private ExitCode runCommand(String line) {
+        PrintWriter discarded = new PrintWriter(new StringWriter());
+        return new Cli((_, _, _) -> {}, discarded, discarded)
                 .run(Stream.concat(
                                 Stream.of(line.split(" ")),
                                 Stream.of("--run-dir", folder.resolve("run").toString()))
@@ -278,60 +287,60 @@ class AgentTest {
     }
 
     @Test
-    void anInvalidFileIsAProblemUntilItIsFixedEvenWithoutAReload() throws Exception {
-        write(300, "VI_2");
-        await().until(() -> problems().contains("configuration-refused"));
+    void reportsInvalidFileUntilFixedEvenWithoutReload() throws Exception {
+        writeConfig(300, "VI_2");
+        await().until(() -> problemCodes().contains("configuration-refused"));
 
-        write(120, "VI_2");
-        await().until(() -> !problems().contains("configuration-refused"));
-        assertThat(ask().at("/instances/0/name").asText()).isEqualTo("VI_1");
+        writeConfig(120, "VI_2");
+        await().until(() -> !problemCodes().contains("configuration-refused"));
+        assertThat(fetchStatus().at("/instances/0/name").asText()).isEqualTo("VI_1");
     }
 
-    private List<String> problems() throws Exception {
-        return ask().path("problems").findValuesAsText("code");
+    private List<String> problemCodes() throws Exception {
+        return fetchStatus().path("problems").findValuesAsText("code");
     }
 
     @Test
-    void aReloadThatTheEngineRefusesChangesNothing() throws Exception {
-        engine.get().refusal = java.util.Optional.of(new IllegalArgumentException("twice the same router"));
-        write(180, "VI_2");
+    void keepsConfigurationWhenEngineRejectsReload() throws Exception {
+        engine.get().refusal = Optional.of(new IllegalArgumentException("twice the same router"));
+        writeConfig(180, "VI_2");
         agent.reload();
-        assertThat(ask().at("/process/reloadsRefused").asLong()).isEqualTo(1);
-        assertThat(ask().at("/instances/0/name").asText()).isEqualTo("VI_1");
+        assertThat(fetchStatus().at("/process/reloadsRefused").asLong()).isEqualTo(1);
+        assertThat(fetchStatus().at("/instances/0/name").asText()).isEqualTo("VI_1");
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
-        await().until(() -> read(log).endsWith("INSTANCE VI_1 MASTER 100\n"));
+        await().until(() -> read(hookLog).endsWith("INSTANCE VI_1 MASTER 100\n"));
     }
 
     @Test
-    void leavingStopsTheEngineRunsTheStopHooksAndRemovesTheSocket() throws Exception {
+    void stopRunsStopHooksAndReleasesRunDir() throws Exception {
         agent.stop();
         assertThat(engine.get().stopped).isTrue();
-        assertThat(read(log)).endsWith("INSTANCE VI_1 STOP 100\n");
-        assertThat(state()).isEqualTo("INSTANCE VI_1 INIT 100\n");
+        assertThat(read(hookLog)).endsWith("INSTANCE VI_1 STOP 100\n");
+        assertThat(readStateFile()).isEqualTo("INSTANCE VI_1 INIT 100\n");
         assertThat(folder.resolve("run/control.sock")).doesNotExist();
         agent = launch(folder.resolve("run"));
     }
 
     @Test
-    void httpTellsWhatTheAgentKnows() throws Exception {
-        await().ignoreExceptions().until(() -> get("/readyz").statusCode() == 200);
-        assertThat(get("/healthz").statusCode()).isEqualTo(200);
-        assertThat(get("/api/v1/status").body()).contains("\"VI_1\"").doesNotContain("s3cret");
-        assertThat(get("/metrics").body()).contains("holdfast_vrrp_state{").doesNotContain("s3cret");
+    void servesHealthStatusAndMetricsOverHttp() throws Exception {
+        await().ignoreExceptions().until(() -> httpGet("/readyz").statusCode() == 200);
+        assertThat(httpGet("/healthz").statusCode()).isEqualTo(200);
+        assertThat(httpGet("/api/v1/status").body()).contains("\"VI_1\"").doesNotContain("s3cret");
+        assertThat(httpGet("/metrics").body()).contains("holdfast_vrrp_state{").doesNotContain("s3cret");
     }
 
     @Test
-    void aHungEventLoopIsSaidSoEverywhere() throws Exception {
-        await().ignoreExceptions().until(() -> get("/readyz").statusCode() == 200);
+    void reportsHungEventLoopOnEveryEndpoint() throws Exception {
+        await().ignoreExceptions().until(() -> httpGet("/readyz").statusCode() == 200);
         engine.get().hung = true;
-        assertThat(get("/healthz").statusCode()).isEqualTo(503);
-        assertThat(get("/api/v1/status").statusCode()).isEqualTo(503);
-        assertThat(get("/metrics").body()).contains("holdfast_up 0.0").doesNotContain("holdfast_vrrp_state");
-        assertThatThrownBy(this::ask).hasMessage("the agent's event loop does not answer");
+        assertThat(httpGet("/healthz").statusCode()).isEqualTo(503);
+        assertThat(httpGet("/api/v1/status").statusCode()).isEqualTo(503);
+        assertThat(httpGet("/metrics").body()).contains("holdfast_up 0.0").doesNotContain("holdfast_vrrp_state");
+        assertThatThrownBy(this::fetchStatus).hasMessage("the agent's event loop does not answer");
     }
 
     @Test
-    void theStatusCommandShowsATable() {
+    void statusCommandPrintsInstanceTable() {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         Cli cli = new Cli(
@@ -354,35 +363,35 @@ class AgentTest {
     }
 
     @Test
-    void aSecondAgentOnTheSameRunDirIsRefused() {
+    void rejectsSecondAgentWithSameRunDir() {
         assertThatThrownBy(() -> launch(folder.resolve("run")))
                 .isInstanceOf(RunFailure.class)
                 .hasMessage("another agent runs with the run-dir " + folder.resolve("run"));
     }
 
     @Test
-    void aHookThatForcesStopsRunningWhenAnOperatorTurnsHealingOn() throws Exception {
-        Path ran = folder.resolve("ran");
-        Files.writeString(file, read(file) + """
+    void skipsForceNewClusterHookOnceHealingIsEnabled() throws Exception {
+        Path hookMarker = folder.resolve("ran");
+        Files.writeString(configFile, read(configFile) + """
                 holdfast.swarm { enabled = true, docker-host = "unix:///no/engine", heal.policy = observe }
                 holdfast.vrrp.instances.VI_1.notify.master = ["/bin/sh -c 'echo >> %s; exit; docker swarm init --force-new-cluster'"]
-                """.formatted(ran));
+                """.formatted(hookMarker));
         agent.reload();
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
-        await().until(() -> read(ran).equals("\n"));
+        await().until(() -> read(hookMarker).equals("\n"));
 
-        Files.writeString(file, read(file).replace("policy = observe", "policy = guarded"));
+        Files.writeString(configFile, read(configFile).replace("policy = observe", "policy = guarded"));
         agent.reload();
         engine.get().enter("VI_1", VrrpState.BACKUP, TransitionReason.MASTER_DOWN);
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
 
-        await().until(() -> ask().toString().contains("[script-not-run]"));
-        assertThat(read(ran)).isEqualTo("\n");
+        await().until(() -> fetchStatus().toString().contains("[script-not-run]"));
+        assertThat(read(hookMarker)).isEqualTo("\n");
     }
 
     @Test
-    void twoAgentsThatWatchTheSwarmDoNotShareAStateDir() throws Exception {
-        Files.writeString(file, Files.readString(file).replace("swarm.enabled = false", """
+    void rejectsSecondAgentWithSameStateDirWhenSwarmIsEnabled() throws Exception {
+        Files.writeString(configFile, Files.readString(configFile).replace("swarm.enabled = false", """
                 swarm.docker-host = "unix://%s\"""".formatted(
                         folder.resolve("no-engine"))));
         agent.reload();
@@ -395,9 +404,9 @@ class AgentTest {
     }
 
     @Test
-    void anEngineThatCanNotRunHereIsARefusalThatFreesTheRunDir() throws Exception {
+    void releasesRunDirWhenEngineFailsToStart() throws Exception {
         assertThatThrownBy(() -> Agent.start(
-                        () -> ConfigLoader.load(file), folder.resolve("other"), folder.resolve("state"), _ -> {
+                        () -> ConfigLoader.load(configFile), folder.resolve("other"), folder.resolve("state"), _ -> {
                             throw new EngineException("CAP_NET_RAW is missing");
                         }))
                 .isInstanceOf(RunFailure.class)
@@ -407,19 +416,20 @@ class AgentTest {
     }
 
     private Agent launch(Path runDir) throws ConfigException, RunFailure {
-        return Agent.start(() -> ConfigLoader.load(file), runDir, folder.resolve("state"), listener -> {
+        return Agent.start(() -> ConfigLoader.load(configFile), runDir, folder.resolve("state"), listener -> {
             FakeVrrpHost fake = new FakeVrrpHost(listener);
             engine.set(fake);
             return fake;
         });
     }
 
-    private void write(int priority, String name) throws IOException {
-        write(priority, name, 51);
+    private void writeConfig(int priority, String name) throws IOException {
+        writeConfig(priority, name, 51);
     }
 
-    private void write(int priority, String name, int virtualRouterId) throws IOException {
-        Files.writeString(file, """
+    private void writeConfig(int priority, String name, int virtualRouterId) throws IOException {
+        Files.writeString(
+                configFile, """
                 holdfast {
                   http.listen = "127.0.0.1:%d"
                   vrrp.instances.%s {
@@ -428,26 +438,26 @@ class AgentTest {
                     priority = %d
                     addresses = ["10.0.0.70/24"]
                     authentication { type = pass, password = "s3cret" }
-                    track.scripts = [well]
+                    track.scripts = [health]
                     notify.any = [["/bin/sh", "-c", "echo $* >>%s", "sh"]]
                   }
-                  vrrp.scripts.well {
+                  vrrp.scripts.health {
                     command = ["/bin/sh", "-c", "! test -e %s"], interval = 50ms, timeout = 5s, weight = -30
                   }
                   swarm.enabled = false
                 }
-                """.formatted(port, name, virtualRouterId, priority, log, folder.resolve("ill")));
+                """.formatted(port, name, virtualRouterId, priority, hookLog, folder.resolve("unhealthy")));
     }
 
-    private String state() {
+    private String readStateFile() {
         return read(folder.resolve("run/state"));
     }
 
-    private JsonNode ask() throws ControlException {
+    private JsonNode fetchStatus() throws ControlException {
         return new ControlClient(folder.resolve("run"), Duration.ofSeconds(30)).ask("status", JsonNode.class);
     }
 
-    private HttpResponse<String> get(String path) throws IOException, InterruptedException {
+    private HttpResponse<String> httpGet(String path) throws IOException, InterruptedException {
         try (HttpClient client = HttpClient.newHttpClient()) {
             return client.send(
                     HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))

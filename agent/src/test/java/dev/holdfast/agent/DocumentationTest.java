@@ -20,29 +20,34 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the documents show must work as it stands there. */
+/** Checks that the configurations and command lines shown in the README and in {@code docs} are valid. */
 class DocumentationTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final Pattern HOCON = Pattern.compile("```hocon\\n(.*?)```", Pattern.DOTALL);
+    private static final Pattern HOCON_BLOCK = Pattern.compile("```hocon\\n(.*?)```", Pattern.DOTALL);
     private static final Pattern COMMAND_LINE =
             Pattern.compile("(?m)^(?:sudo )?holdfast ([a-z-][^\n]*)$|`(?:sudo )?holdfast ([a-z][^`\n]*)`");
-    private static final Pattern SUBCOMMAND = Pattern.compile("(?m)^(?:sudo )?\\./dev (\\w+)");
+    private static final Pattern DEV_COMMAND = Pattern.compile("(?m)^(?:sudo )?\\./dev (\\w+)");
+
+    /** Returns the text of the README and of every Markdown page. */
+    private static List<String> pages() throws IOException {
+        try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
+            Stream<Path> markdown = files.filter(file -> file.toString().endsWith(".md"));
+            return Stream.concat(Stream.of(ROOT.resolve("README.md")), markdown)
+                    .map(DocumentationTest::read)
+                    .toList();
+        }
+    }
 
     static Stream<String> configurations() throws IOException {
-        try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
-            return Stream.concat(
-                    Stream.of(ROOT.resolve("README.md")),
-                    docs.filter(f -> f.toString().endsWith(".md")))
-                    .flatMap(file -> HOCON.matcher(read(file)).results().map(block -> block.group(1)))
-                    .toList()
-                    .stream();
-        }
+        return pages().stream()
+                .flatMap(page -> HOCON_BLOCK.matcher(page).results())
+                .map(block -> block.group(1));
     }
 
     @ParameterizedTest
     @MethodSource("configurations")
-    void everyConfigurationInTheDocumentsLoads(String block, @TempDir Path folder) throws Exception {
-        // A block without an instance of its own is added to what init writes.
+    void loadsEveryDocumentedConfiguration(String block, @TempDir Path folder) throws Exception {
+        // A snippet that defines no instance is appended to a minimal configuration.
         String base = block.contains("virtual-router-id") ? "" : """
                 holdfast.vrrp.instances.VI_1 { interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.70/24"] }
                 holdfast.peers.secret.file = "/etc/holdfast/holdfast.secret"
@@ -53,23 +58,24 @@ class DocumentationTest {
     }
 
     @Test
-    void everyCommandOfTheReadmeExists() {
+    void readmeUsesOnlyExistingDevCommands() {
         String dev = read(ROOT.resolve("dev"));
 
-        assertThat(SUBCOMMAND.matcher(read(ROOT.resolve("README.md"))).results())
+        assertThat(DEV_COMMAND.matcher(read(ROOT.resolve("README.md"))).results())
                 .isNotEmpty()
                 .allSatisfy(command -> assertThat(dev).contains("\n  " + command.group(1) + ")"));
     }
 
-    /** TutorialTest runs those of the tutorial. */
+    /** The lab's {@code TutorialTest} runs the tutorial's commands, and so covers the README's too. */
     @Test
-    void theReadmeSetsHostsUpWithTheCommandsOfTheTutorial() {
+    void readmeSetupCommandsAppearInTutorial() {
         List<String> readme = commandsOnHosts("README.md");
 
         assertThat(readme).contains("sudo holdfast alerts test");
         assertThat(commandsOnHosts("docs/tutorial.md")).containsSubsequence(readme);
     }
 
+    /** Returns the lines of the shell blocks that start with "# on HOST", without trailing comments. */
     private static List<String> commandsOnHosts(String page) {
         return Pattern.compile("(?s)```sh\\n(# on .*?)```")
                 .matcher(read(ROOT.resolve(page)))
@@ -80,31 +86,30 @@ class DocumentationTest {
                 .toList();
     }
 
-    /** Every user replaces this file. If a package changes it too, dpkg stops with a question while the agent is down. */
+    /**
+     * Every user edits this file. If a new package changes it too, dpkg prompts for a decision in the middle of the
+     * upgrade, while the agent is stopped.
+     */
     @Test
-    void thePackagedConfigurationNeverChanges() {
+    void keepsPackagedConfigurationUnchanged() {
         assertThat(ROOT.resolve("deploy/holdfast.conf"))
                 .hasDigest("SHA-256", "ef96028c8301fad1afe80f61bddc357e67e9d6b1eb61e0e3cfbbfd36d9b353d7");
     }
 
+    /** Returns the arguments of each {@code holdfast} command in a code block or in inline code. */
     static Stream<String> commandLines() throws IOException {
-        try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
-            return Stream.concat(
-                    Stream.of(ROOT.resolve("README.md")),
-                    docs.filter(f -> f.toString().endsWith(".md")))
-                    .flatMap(file -> COMMAND_LINE.matcher(read(file)).results())
-                    .map(line -> line.group(1) == null ? line.group(2) : line.group(1))
-                    .map(line -> line.replaceFirst("\\s*(?:[#>|;]|&&).*", "").strip())
-                    .distinct()
-                    .toList()
-                    .stream();
-        }
+        return pages().stream()
+                .flatMap(page -> COMMAND_LINE.matcher(page).results())
+                .map(match -> match.group(1) == null ? match.group(2) : match.group(1))
+                // Cut off comments, redirections and following commands.
+                .map(line -> line.replaceFirst("\\s*(?:[#>|;]|&&).*", "").strip())
+                .distinct();
     }
 
-    /** In a block or between backquotes. What it then does, without a file or an agent, does not matter here. */
+    /** Only the syntax is checked. A command may still fail because there is no configuration or agent. */
     @ParameterizedTest
     @MethodSource("commandLines")
-    void everyCommandLineInTheDocumentsIsUnderstood(String line, @TempDir Path folder) {
+    void parsesEveryDocumentedCommandLine(String line, @TempDir Path folder) {
         List<String> words = new ArrayList<>(List.of(line.split("\\s+", -1)));
         if (Stream.of("status", "heal", "handover", "dropped", "reload", "history", "alerts", "get")
                 .anyMatch(line::startsWith)) {
@@ -112,7 +117,7 @@ class DocumentationTest {
         }
         if (Stream.of("init", "join", "token", "sign", "forget", "address", "set", "maintenance")
                 .anyMatch(line::startsWith)) {
-            // It would look at this machine's network, and write.
+            // These commands could change this machine. With --help they are parsed but not run.
             words.add("--help");
         }
         StringWriter messages = new StringWriter();

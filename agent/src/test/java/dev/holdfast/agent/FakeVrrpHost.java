@@ -27,29 +27,43 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** An engine without a network: states are what the test says. */
+/**
+ * An in-memory VRRP engine for tests of the agent. New instances start as BACKUP, and change state only when the
+ * test calls {@link #enter}. Tests set and inspect the package-private fields directly.
+ */
 final class FakeVrrpHost implements VrrpEngineApi {
-    final Map<String, EffectivePriority> tracked = new ConcurrentHashMap<>();
-    private final EngineListener listener;
-    private volatile List<InstanceSpec> specs = List.of();
-    private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
-    private volatile List<GroupSpec> groups = List.of();
-    private final Map<String, VrrpState> groupStates = new ConcurrentHashMap<>();
+    private static final Instant LAST_TRANSITION = Instant.parse("2026-01-02T03:04:05.678Z");
+
+    /** The end of the startup delay that the engine reports. */
     volatile Optional<Instant> startsAt = Optional.empty();
-    volatile boolean stopped;
+    /** If true, status requests never complete, as with a blocked event loop. */
     volatile boolean hung;
+    /** The exception with which {@link #apply} fails, if any. */
     volatile Optional<RuntimeException> refusal = Optional.empty();
+    /** The results that {@link #handOver} returns. */
+    volatile List<HandOverResult> handOvers = List.of();
+
+    // These fields record the agent's calls.
+    final Map<String, EffectivePriority> tracked = new ConcurrentHashMap<>();
+    volatile boolean stopped;
+    volatile boolean realTime;
+    volatile boolean rehearsedFirst;
+
+    private final EngineListener listener;
+    private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
+    private final Map<String, VrrpState> groupStates = new ConcurrentHashMap<>();
+    private volatile List<InstanceSpec> specs = List.of();
+    private volatile List<GroupSpec> groups = List.of();
 
     FakeVrrpHost(EngineListener listener) {
         this.listener = listener;
     }
 
-    volatile boolean realTime;
-
     List<InstanceSpec> specs() {
         return specs;
     }
 
+    /** Moves the named instance to a new state and notifies the listener. */
     void enter(String name, VrrpState to, TransitionReason reason) {
         InstanceSpec spec = specs.stream()
                 .filter(candidate -> candidate.name().equals(name))
@@ -65,14 +79,13 @@ final class FakeVrrpHost implements VrrpEngineApi {
 
     @Override
     public CompletableFuture<EngineStatus> engineStatus() {
-        Instant since = Instant.parse("2026-01-02T03:04:05.678Z");
         return CompletableFuture.completedFuture(new EngineStatus(
                 groups.stream()
                         .map(group -> new GroupStatus(
                                 group.name(),
                                 group.members(),
                                 groupStates.getOrDefault(group.name(), VrrpState.INIT),
-                                since))
+                                LAST_TRANSITION))
                         .toList(),
                 startsAt));
     }
@@ -84,76 +97,75 @@ final class FakeVrrpHost implements VrrpEngineApi {
     }
 
     @Override
-    public CompletableFuture<Optional<String>> realTime(boolean wanted) {
-        realTime = wanted;
+    public CompletableFuture<Optional<String>> realTime(boolean enabled) {
+        realTime = enabled;
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
     @Override
-    public CompletableFuture<Void> apply(EngineSpec all, Set<String> tracked) {
-        List<InstanceSpec> wanted = all.instances();
+    public CompletableFuture<Void> apply(EngineSpec engineSpec, Set<String> trackedInstances) {
+        List<InstanceSpec> newSpecs = engineSpec.instances();
         if (refusal.isPresent()) {
             return CompletableFuture.failedFuture(refusal.get());
         }
-        List<InstanceSpec> before = specs;
-        before.stream()
-                .filter(old -> wanted.stream().noneMatch(next -> next.id().equals(old.id())))
+        List<InstanceSpec> oldSpecs = specs;
+        oldSpecs.stream()
+                .filter(old -> newSpecs.stream().noneMatch(next -> next.id().equals(old.id())))
                 .forEach(removed -> enter(removed, VrrpState.INIT, TransitionReason.STOPPED));
-        specs = List.copyOf(wanted);
-        groups = all.groups();
-        wanted.stream()
-                .filter(next -> before.stream().noneMatch(old -> old.id().equals(next.id())))
+        specs = List.copyOf(newSpecs);
+        groups = engineSpec.groups();
+        newSpecs.stream()
+                .filter(next -> oldSpecs.stream().noneMatch(old -> old.id().equals(next.id())))
                 .forEach(added -> enter(added, VrrpState.BACKUP, TransitionReason.STARTED));
         return CompletableFuture.completedFuture(null);
     }
 
     @Override
-    public CompletableFuture<Void> track(String instance, EffectivePriority now) {
-        tracked.put(instance, now);
+    public CompletableFuture<Void> track(String instance, EffectivePriority priority) {
+        tracked.put(instance, priority);
         return CompletableFuture.completedFuture(null);
     }
 
     @Override
     public CompletableFuture<List<InstanceStatus>> status() {
-        return hung
-                ? new CompletableFuture<>()
-                : CompletableFuture.completedFuture(
-                        specs.stream().map(this::status).toList());
+        if (hung) {
+            return new CompletableFuture<>();
+        }
+        return CompletableFuture.completedFuture(
+                specs.stream().map(this::status).toList());
     }
 
+    /** Returns a status that always includes rejected adverts, an address conflict and a clock difference. */
     private InstanceStatus status(InstanceSpec spec) {
         VrrpState state = states.getOrDefault(spec.id(), VrrpState.INIT);
         return new InstanceStatus(
                 spec,
                 state,
-                Instant.parse("2026-01-02T03:04:05.678Z"),
+                LAST_TRANSITION,
                 TransitionReason.STARTED,
                 spec.priority(),
-                Optional.empty(),
-                0,
-                List.of(),
-                List.of(),
-                7,
-                8,
-                0,
-                0,
+                /* masterAddress= */ Optional.empty(),
+                /* masterPriority= */ 0,
+                /* heldAddresses= */ List.of(),
+                /* faults= */ List.of(),
+                /* advertsSent= */ 7,
+                /* advertsReceived= */ 8,
+                /* resignationsSent= */ 0,
+                /* resignationsReceived= */ 0,
                 Map.of(RejectReason.AUTH_DATA, 3L),
-                List.of(),
+                /* refused= */ List.of(),
                 List.of(new VipConflict(spec.addresses().getFirst().address(), "02:00:00:00:00:07", Instant.EPOCH)),
-                1,
+                /* conflictsFound= */ 1,
                 Optional.of(new ClockDifference(IpAddress.parse("10.0.0.61"), -3600)),
-                Optional.empty(),
-                Optional.empty(),
-                Map.of(state, 1L));
+                /* rival= */ Optional.empty(),
+                /* lastSigner= */ Optional.empty(),
+                /* transitions= */ Map.of(state, 1L));
     }
 
     @Override
     public CompletableFuture<Map<String, Map<RejectReason, Long>>> rejectedByInterface() {
         return CompletableFuture.completedFuture(Map.of("eth0", Map.of(RejectReason.UNKNOWN_VRID, 2L)));
     }
-
-    /** What a hand-over leads to; unknown instances are refused as the engine does. */
-    volatile List<HandOverResult> handOvers = List.of();
 
     @Override
     public CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance) {
@@ -170,9 +182,6 @@ final class FakeVrrpHost implements VrrpEngineApi {
     public CompletableFuture<Void> standForElection(String instance) {
         return CompletableFuture.completedFuture(null);
     }
-
-    /** Whether take-overs were rehearsed before there were instances. */
-    volatile boolean rehearsedFirst;
 
     @Override
     public void rehearse(int takeOvers) {

@@ -18,11 +18,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** Small configurations for tests. */
+/** Factories for the small VRRP instance and script configurations that the agent's tests share. */
 public final class Fixtures {
     private Fixtures() {}
 
-    /** An instance on eth0 with the address 10.0.0.70/24 and a password that must never be shown. */
+    /**
+     * Returns an instance on eth0 with the address 10.0.0.70/24. Tests search output for its password to detect
+     * leaks.
+     */
     public static InstanceSpec spec(String name, int virtualRouterId, int priority) {
         return InstanceSpec.builder(name, "eth0", virtualRouterId)
                 .priority(priority)
@@ -36,30 +39,30 @@ public final class Fixtures {
         return new InstanceConfig(spec, ConfigFixtures.track(List.of(scripts), List.of()), NotifyConfig.NONE);
     }
 
-    /** Runs every 20 ms with a limit of 300 ms; one result is enough in either direction. */
+    /** Returns a tracker script that runs frequently and changes state after a single success or failure. */
     public static ScriptConfig script(String name, String... argv) {
         return ConfigFixtures.script(
                 name,
                 Command.of(argv),
-                Duration.ofMillis(20),
-                Duration.ofMillis(300),
-                1,
-                1,
-                0,
-                false,
+                /* interval= */ Duration.ofMillis(20),
+                /* timeout= */ Duration.ofMillis(300),
+                /* rise= */ 1,
+                /* fall= */ 1,
+                /* weight= */ 0,
+                /* reverse= */ false,
                 ScriptConfig.Init.UNKNOWN,
                 Optional.empty());
     }
 
-    /** A command of the shell. */
+    /** Returns a command that runs the script with {@code /bin/sh}, passing the arguments as $1, $2 and so on. */
     public static Command sh(String script, String... arguments) {
-        String[] argv = {"/bin/sh", "-c", script, "sh"};
-        String[] all = Arrays.copyOf(argv, argv.length + arguments.length);
-        System.arraycopy(arguments, 0, all, argv.length, arguments.length);
-        return Command.of(all);
+        String[] prefix = {"/bin/sh", "-c", script, "sh"};
+        String[] argv = Arrays.copyOf(prefix, prefix.length + arguments.length);
+        System.arraycopy(arguments, 0, argv, prefix.length, arguments.length);
+        return Command.of(argv);
     }
 
-    /** A file's text, empty while it does not exist. */
+    /** Returns the file's content, or an empty string if the file does not exist yet. */
     public static String read(Path file) {
         try {
             return Files.exists(file) ? Files.readString(file) : "";

@@ -16,6 +16,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,10 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code holdfast handover} through the control socket, with an engine that has no network. */
+/** Runs {@code holdfast handover} against a real agent whose {@link FakeVrrpHost} returns prepared results. */
 @Timeout(60)
 class HandoverHandlerTest {
-    private static final Duration TOOK = Duration.ofMillis(614);
+    private static final Duration HANDOVER_DURATION = Duration.ofMillis(614);
 
     @TempDir
     private Path folder;
@@ -53,9 +54,9 @@ class HandoverHandlerTest {
                 }
                 """.formatted(port));
         agent = Agent.start(() -> ConfigLoader.load(file), folder.resolve("run"), folder.resolve("state"), listener -> {
-            FakeVrrpHost host = new FakeVrrpHost(listener);
-            engine.set(host);
-            return host;
+            FakeVrrpHost fake = new FakeVrrpHost(listener);
+            engine.set(fake);
+            return fake;
         });
     }
 
@@ -65,12 +66,11 @@ class HandoverHandlerTest {
     }
 
     private ExitCode handOver(String... instance) {
-        String[] words = new String[instance.length + 3];
-        words[0] = "handover";
-        System.arraycopy(instance, 0, words, 1, instance.length);
-        words[instance.length + 1] = "--run-dir";
-        words[instance.length + 2] = folder.resolve("run").toString();
-        return new Cli((_, _, _) -> {}, new PrintWriter(out), new PrintWriter(err)).run(words);
+        List<String> arguments = new ArrayList<>(List.of("handover"));
+        arguments.addAll(List.of(instance));
+        arguments.addAll(List.of("--run-dir", folder.resolve("run").toString()));
+        return new Cli((_, _, _) -> {}, new PrintWriter(out), new PrintWriter(err))
+                .run(arguments.toArray(String[]::new));
     }
 
     private static HandOverResult result(String name, Outcome outcome, VrrpState state) {
@@ -79,11 +79,11 @@ class HandoverHandlerTest {
                 outcome,
                 state,
                 outcome == Outcome.HANDED_OVER ? Optional.of(IpAddress.parse("10.0.0.61")) : Optional.empty(),
-                TOOK);
+                HANDOVER_DURATION);
     }
 
     @Test
-    void itTellsWhoTookOverAndHowLongThatTook() {
+    void printsSuccessorAndDuration() {
         engine.get().handOvers = List.of(
                 result("VI_1", Outcome.HANDED_OVER, VrrpState.BACKUP),
                 result("VI_2", Outcome.HANDED_OVER, VrrpState.BACKUP));
@@ -95,7 +95,7 @@ class HandoverHandlerTest {
     }
 
     @Test
-    void oneCanBeNamed() {
+    void handsOverOnlyTheNamedInstance() {
         engine.get().handOvers = List.of(
                 result("VI_1", Outcome.HANDED_OVER, VrrpState.BACKUP),
                 result("VI_2", Outcome.HANDED_OVER, VrrpState.BACKUP));
@@ -105,7 +105,7 @@ class HandoverHandlerTest {
     }
 
     @Test
-    void whoeverIsFollowedByNobodyMakesItAFailure() {
+    void failsIfAnyInstanceHasNoSuccessor() {
         engine.get().handOvers = List.of(
                 result("VI_1", Outcome.NOBODY_FOLLOWED, VrrpState.MASTER),
                 result("VI_2", Outcome.HANDED_OVER, VrrpState.BACKUP));
@@ -117,7 +117,7 @@ class HandoverHandlerTest {
     }
 
     @Test
-    void whatIsNotMasterCanNotBeHandedOver() {
+    void failsIfNamedInstanceIsNotMaster() {
         engine.get().handOvers = List.of(result("VI_1", Outcome.NOT_MASTER, VrrpState.BACKUP));
 
         assertThat(handOver("VI_1")).isEqualTo(ExitCode.FAILED);
@@ -126,19 +126,19 @@ class HandoverHandlerTest {
     }
 
     @Test
-    void noMasterAtAllIsSaidSo() {
+    void failsIfNoInstanceIsMaster() {
         assertThat(handOver()).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).startsWith("holdfast: no instance is MASTER on this host");
     }
 
     @Test
-    void anUnknownInstanceIsSaidSo() {
+    void failsForUnknownInstance() {
         assertThat(handOver("VI_9")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).startsWith("holdfast: there is no instance VI_9");
     }
 
     @Test
-    void twoNamesAreWrongUsage() {
+    void rejectsMoreThanOneInstanceName() {
         assertThat(handOver("VI_1", "VI_2")).isEqualTo(ExitCode.USAGE);
     }
 }

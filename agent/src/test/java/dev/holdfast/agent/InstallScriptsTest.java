@@ -10,7 +10,20 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Upgrades that go wrong. The scripts run in a temporary folder, with stubs for systemd and the agent. */
+/**
+ * Tests the package script {@code deploy/common/setup} and the tarball's {@code install.sh}, mostly with
+ * upgrades that go wrong. The scripts run under a temporary root directory, with shell stubs for systemctl and
+ * the agent.
+ *
+ * <p>The stubs keep their state in files under that root:
+ * <ul>
+ * <li>{@code service}: "old" or "new" for the running version, or else "stopped", "failed" or "activating"
+ * <li>{@code backup}: if it exists, a hand-over succeeds, and its content is added to the agent's state file
+ * <li>{@code crashes}: if it exists, its content becomes the service's state after a restart
+ * <li>{@code docker}: the state of Docker's unit
+ * <li>{@code output}: the output of the last script
+ * </ul>
+ */
 class InstallScriptsTest {
     private static final String SETUP = "usr/lib/holdfast/lib/setup";
     private static final String UPGRADE = SETUP + " before-upgrade && " + SETUP + " after-upgrade";
@@ -58,132 +71,132 @@ class InstallScriptsTest {
     }
 
     @Test
-    void theLastMasterKeepsRunningIfTheNewVersionRejectsTheConfiguration() throws Exception {
+    void keepsLastMasterRunningIfNewVersionRejectsConfiguration() throws Exception {
         write("etc/holdfast/holdfast.conf", "bad");
-        assertThat(serviceAfter(UPGRADE)).isEqualTo("old");
+        assertThat(run(UPGRADE)).isEqualTo("old");
         write("etc/holdfast/holdfast.conf", "good");
-        assertThat(serviceAfter(UPGRADE)).isEqualTo("new");
+        assertThat(run(UPGRADE)).isEqualTo("new");
     }
 
     @Test
-    void aFailedStartIsReportedAndTheNextUpgradeTriesAgain() throws Exception {
+    void reportsFailedStartAndRetriesOnNextUpgrade() throws Exception {
         write("backup", "");
         write("etc/holdfast/holdfast.conf", "bad");
-        assertThat(serviceAfter(UPGRADE)).isEqualTo("failed");
+        assertThat(run(UPGRADE)).isEqualTo("failed");
         assertThat(root.resolve("output")).content().contains("is not running", "cannot use");
         write("etc/holdfast/holdfast.conf", "good");
-        assertThat(serviceAfter(UPGRADE)).isEqualTo("new");
+        assertThat(run(UPGRADE)).isEqualTo("new");
         write("service", "stopped");
-        assertThat(serviceAfter(UPGRADE)).isEqualTo("stopped");
+        assertThat(run(UPGRADE)).isEqualTo("stopped");
     }
 
     @Test
-    void aNewVersionThatCrashesAgainAndAgainIsReported() throws Exception {
+    void reportsCrashLoopOfNewVersion() throws Exception {
         write("crashes", "activating");
-        assertThat(serviceAfter(UPGRADE)).isEqualTo("activating");
+        assertThat(run(UPGRADE)).isEqualTo("activating");
         assertThat(root.resolve("output")).content().contains("is not running. Before you upgrade another host");
     }
 
     @Test
-    void whereThePolicyForbidsARestartTheAddressStays() throws Exception {
+    void keepsAddressIfPolicyRcForbidsRestart() throws Exception {
         write("backup", "");
         write("usr/sbin/policy-rc.d", "exit 101");
-        assertThat(serviceAfter(UPGRADE)).isEqualTo("old");
+        assertThat(run(UPGRADE)).isEqualTo("old");
         assertThat(root.resolve("run/holdfast/state")).content().contains("MASTER");
         assertThat(root.resolve("output")).content().contains("policy-rc.d", "sudo systemctl restart holdfast");
     }
 
     @Test
-    void aRemovalStopsTheAgentWhateverThePolicy() throws Exception {
+    void stopsAgentOnRemovalRegardlessOfPolicy() throws Exception {
         write("bin/deb-systemd-invoke", "true");
-        assertThat(serviceAfter(SETUP + " before-remove")).isEqualTo("stopped");
+        assertThat(run(SETUP + " before-remove")).isEqualTo("stopped");
     }
 
     @Test
-    void anUpgradeSaysThatItWaitsForDocker() throws Exception {
-        serviceAfter(UPGRADE);
+    void reportsThatUpgradeWaitsForDocker() throws Exception {
+        run(UPGRADE);
         assertThat(root.resolve("output")).content().doesNotContain("Docker");
         write("docker", "activating");
-        serviceAfter(UPGRADE);
+        run(UPGRADE);
         assertThat(root.resolve("output")).content().contains("waits until Docker has started");
     }
 
     @Test
-    void anUpgradeThatIsFinishedAfterARebootReplacesTheOldAgent() throws Exception {
-        assertThat(serviceAfter(SETUP + " after-upgrade")).isEqualTo("new");
+    void replacesOldAgentWhenUpgradeResumesAfterReboot() throws Exception {
+        assertThat(run(SETUP + " after-upgrade")).isEqualTo("new");
     }
 
     @Test
-    void underSelinuxJavaGetsItsLabelBeforeItRuns() throws Exception {
+    void labelsJavaForSelinuxBeforeRunningIt() throws Exception {
         write("bin/chcon", "echo \"$*\" >>\"$ROOT/labels\"");
-        serviceAfter(SETUP + " after-install");
+        run(SETUP + " after-install");
         assertThat(root.resolve("labels")).doesNotExist();
         write("sys/fs/selinux/enforce", "1");
         write("tar/usr/lib/holdfast/bin/holdfast", "test -e \"$ROOT/labels\"");
-        serviceAfter("tar/install.sh");
+        run("tar/install.sh");
         assertThat(root.resolve("labels"))
                 .content()
                 .contains("java_exec_t", "holdfast.new/runtime/bin/java", "holdfast/runtime/bin/java");
     }
 
     @Test
-    void underSelinuxTheHandOverRunsAsAServiceIfJavaCannotRunInTheScript() throws Exception {
+    void handsOverThroughSystemdRunIfSelinuxBlocksJava() throws Exception {
         write("backup", "");
         write("sys/fs/selinux/enforce", "1");
         write("usr/bin/holdfast", "test \"$SERVICE\" && usr/lib/holdfast/bin/holdfast \"$@\"");
         write(
                 "bin/systemd-run",
                 "while [ \"${1#--}\" != \"$1\" ]; do [ $1 != --pipe ] || exit 1; shift; done; SERVICE=yes \"$@\"");
-        assertThat(serviceAfter(SETUP + " before-upgrade")).isEqualTo("stopped");
+        assertThat(run(SETUP + " before-upgrade")).isEqualTo("stopped");
     }
 
     @Test
-    void aConfigurationThatRpmHasSavedIsNamed() throws Exception {
+    void mentionsConfigurationSavedByRpm() throws Exception {
         write("etc/holdfast/holdfast.conf", "# nothing yet");
         write("etc/holdfast/holdfast.conf.rpmsave", "good");
-        serviceAfter(SETUP + " after-install");
+        run(SETUP + " after-install");
         assertThat(root.resolve("output")).content().contains("holdfast.conf.rpmsave");
     }
 
     @Test
-    void anAgentThatGetsAnotherInstanceWhileItHandsOverIsNotStoppedEarly() throws Exception {
+    void doesNotStopAgentThatBecomesMasterDuringHandover() throws Exception {
         write("backup", "VI_2 MASTER 90");
-        assertThat(serviceAfter(SETUP + " before-upgrade")).isEqualTo("old");
+        assertThat(run(SETUP + " before-upgrade")).isEqualTo("old");
     }
 
     @Test
-    void anAgentWhoseRoleIsUnknownIsNotStoppedEarly() throws Exception {
+    void doesNotStopAgentWhoseRoleIsUnknown() throws Exception {
         Files.delete(root.resolve("run/holdfast/state"));
-        assertThat(serviceAfter(SETUP + " before-upgrade")).isEqualTo("old");
+        assertThat(run(SETUP + " before-upgrade")).isEqualTo("old");
     }
 
     @Test
-    void theArchiveStopsNothingIfItCannotCopyAFile() throws Exception {
+    void tarballKeepsAgentRunningIfCopyFails() throws Exception {
         write("backup", "");
         write("tar/usr/share/page", "");
         write("usr/share", "not a folder");
-        assertThat(serviceAfter("tar/install.sh")).isEqualTo("old");
+        assertThat(run("tar/install.sh")).isEqualTo("old");
         Files.delete(root.resolve("usr/share"));
-        assertThat(serviceAfter("tar/install.sh")).isEqualTo("new");
+        assertThat(run("tar/install.sh")).isEqualTo("new");
     }
 
     @Test
-    void theArchiveFinishesAfterAHangUp() throws Exception {
+    void tarballFinishesInstallingAfterSighup() throws Exception {
         write(SETUP, script("common/setup") + "kill -HUP $PPID\n");
-        assertThat(serviceAfter("tar/install.sh")).isEqualTo("new");
+        assertThat(run("tar/install.sh")).isEqualTo("new");
     }
 
     @Test
-    void theArchiveIsNotInstalledTwiceAtOnce() throws Exception {
+    void tarballRejectsConcurrentInstall() throws Exception {
         write("bin/restorecon", "rm \"$0\"; \"$ROOT/tar/install.sh\"; true");
-        assertThat(serviceAfter("tar/install.sh")).isEqualTo("new");
+        assertThat(run("tar/install.sh")).isEqualTo("new");
         assertThat(root.resolve("output")).content().contains("is running already");
     }
 
     @Test
-    void theArchiveIsForAllUsersWhoeverUnpackedIt() throws Exception {
+    void tarballInstallsWorldReadableFilesRegardlessOfUmask() throws Exception {
         write("tar/usr/share/page", "");
-        serviceAfter("chmod -R go= tar && tar/install.sh");
+        run("chmod -R go= tar && tar/install.sh");
         assertThat(Files.getPosixFilePermissions(root.resolve("usr/lib/holdfast/bin/holdfast")))
                 .contains(PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_EXECUTE);
         assertThat(Files.getPosixFilePermissions(root.resolve("usr/share/page")))
@@ -191,29 +204,29 @@ class InstallScriptsTest {
     }
 
     @Test
-    void theArchiveKeepsALinkToAConfigurationThatIsNotMounted() throws Exception {
+    void tarballKeepsDanglingConfigurationSymlink() throws Exception {
         write("tar/etc/holdfast/holdfast.conf", "# nothing yet");
-        serviceAfter("ln -sf nowhere etc/holdfast/holdfast.conf && tar/install.sh");
+        run("ln -sf nowhere etc/holdfast/holdfast.conf && tar/install.sh");
         assertThat(root.resolve("etc/holdfast/holdfast.conf")).isSymbolicLink();
     }
 
     @Test
-    void theArchiveRefusesAConfigurationThatAPurgeWouldDelete() throws Exception {
+    void tarballRefusesIfDpkgStillOwnsConfiguration() throws Exception {
         write("bin/dpkg-query", "echo $2 | grep -q holdfast.conf");
-        assertThat(serviceAfter("tar/install.sh")).isEqualTo("old");
+        assertThat(run("tar/install.sh")).isEqualTo("old");
         assertThat(root.resolve("output")).content().contains("apt purge");
     }
 
     @Test
-    void theArchiveCopiesNothingToAHostWithoutSystemd() throws Exception {
+    void tarballCopiesNothingWithoutSystemd() throws Exception {
         write("tar/install.sh", script("tar/install.sh").replace("command -v systemctl", "false"));
         write("tar/usr/share/page", "");
-        serviceAfter("tar/install.sh");
+        run("tar/install.sh");
         assertThat(root.resolve("output")).content().contains("no systemd");
         assertThat(root.resolve("usr/share/page")).doesNotExist();
     }
 
-    /** Moves the script's absolute paths into the temporary folder. */
+    /** Returns a script from {@code deploy}, with its absolute paths redirected to the temporary root. */
     private static String script(String name) throws IOException {
         return Files.readString(Path.of("../deploy", name))
                 .replaceAll("(?<=[ =\">])/(?=usr/|etc/|run/|sys/|\\$)", "\\$ROOT/")
@@ -227,7 +240,8 @@ class InstallScriptsTest {
         Files.writeString(file, content).toFile().setExecutable(true);
     }
 
-    private String serviceAfter(String command) throws IOException, InterruptedException {
+    /** Runs a shell command and returns the resulting state of the stubbed service. */
+    private String run(String command) throws IOException, InterruptedException {
         ProcessBuilder shell = new ProcessBuilder("sh", "-c", command)
                 .directory(root.toFile())
                 .redirectErrorStream(true)

@@ -10,18 +10,23 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast address allow} and {@code holdfast address remove}. */
+/**
+ * Implements {@code holdfast address allow} and {@code holdfast address remove}, which edit the cluster-wide
+ * list of virtual addresses that containers may claim with the label {@code holdfast.address}.
+ *
+ * @param allows true for {@code allow}, false for {@code remove}
+ */
 record AddressCommand(Output output, boolean allows) implements Subcommand {
-    /** The agent listens to the network for up to 11 s. */
+    /** Leaves time for the agent's network scan, which takes up to 11 s, before it allows an address. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Override
     public CommandSpec spec() {
-        return (allows
-                        ? CommonOptions.command(
-                                "allow",
-                                "Lets containers claim an address with the label holdfast.address, on all hosts.")
-                        : CommonOptions.command("remove", "Takes that back, on all hosts."))
+        String name = allows ? "allow" : "remove";
+        String description = allows
+                ? "Lets containers claim an address with the label holdfast.address, on all hosts."
+                : "Takes that back, on all hosts.";
+        return CommonOptions.command(name, description)
                 .addPositional(CommonOptions.argument("ADDRESS", "1", "an IP address, without a prefix length"))
                 .addOption(CommonOptions.runDir());
     }

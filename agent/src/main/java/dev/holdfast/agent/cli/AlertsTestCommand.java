@@ -6,13 +6,19 @@ import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.text.Layout;
 import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast alerts test}. The agent sends, so the test takes the way of a real message. */
+/**
+ * Implements {@code holdfast alerts test}, which sends a test alert to each configured receiver. The running
+ * agent sends it, so the test uses the same credentials and code as a real alert.
+ */
 record AlertsTestCommand(Output output) implements Subcommand {
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
+
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("test", "Sends a test message from this host, and names hosts that can't send.")
@@ -21,30 +27,34 @@ record AlertsTestCommand(Output output) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(40));
-        List<Alerts.Trial> trials =
+        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT);
+        List<Alerts.Trial> results =
                 agent.ask("alerts-test", Alerts.Trials.class).trials();
         ClusterReport cluster = agent.ask("status-all", ClusterReport.class);
-        if (trials.isEmpty()) {
+        if (results.isEmpty()) {
             return output.failed(
                     "the running agent has no receiver. To give all hosts one: sudo holdfast set alerts URL");
         }
-        ExitCode exit = ExitCode.DONE;
-        for (Alerts.Trial trial : trials) {
-            if (trial.failure().isEmpty()) {
-                output.out().println("Sent by " + trial.receiver() + ".");
+        ExitCode exitCode = ExitCode.DONE;
+        for (Alerts.Trial result : results) {
+            if (result.failure().isEmpty()) {
+                output.out().println("Sent by " + result.receiver() + ".");
             } else {
-                exit = output.failed("not sent by " + trial.receiver() + ": " + trial.failure());
-                trial.output().forEach(output.err()::println);
+                exitCode = output.failed("not sent by " + result.receiver() + ": " + result.failure());
+                result.output().forEach(output.err()::println);
             }
         }
         cluster.findings()
-                .filter(found ->
-                        found.code() == Code.ALERTS_MISSING || (found.code() == Code.ALERTS_FAILING && found.remote()))
-                .forEach(found -> output.err().println("warning: " + Layout.sentence(found)));
+                .filter(AlertsTestCommand::isUntestedAlertProblem)
+                .forEach(finding -> output.err().println("warning: " + Layout.sentence(finding)));
         if (cluster.others().isEmpty()) {
             output.err().println("warning: no other host has joined, so nobody would tell you that this one is lost");
         }
-        return exit;
+        return exitCode;
+    }
+
+    /** Returns whether the finding is an alerting problem that a test from this host does not reveal. */
+    private static boolean isUntestedAlertProblem(Finding finding) {
+        return finding.code() == Code.ALERTS_MISSING || (finding.code() == Code.ALERTS_FAILING && finding.remote());
     }
 }

@@ -20,9 +20,14 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast check}. */
+/**
+ * Implements {@code holdfast check}, which validates a configuration file without applying it. Interfaces,
+ * scripts and keys that are missing on this host are only warnings, so a file can be checked on another machine.
+ */
 record CheckCommand(Output output) implements Subcommand {
     private static final String STRICT = "--strict";
+    private static final Set<Code> REDUNDANCY_RISKS =
+            Set.of(Code.NO_MANAGER_MAY_FAIL, Code.NOBODY_TAKES_OVER, Code.WEIGHT_TOO_SMALL, Code.HEALING_BLOCKED);
 
     @Override
     public CommandSpec spec() {
@@ -53,7 +58,7 @@ record CheckCommand(Output output) implements Subcommand {
                 ? ConfigLoader.loadForCheck(file)
                 : ConfigFileOptions.loadForCheck(parsed);
         boolean strict = parsed.hasMatchedOption(STRICT);
-        // The check before an upgrade can't read the credentials that systemd has given to the agent.
+        // Install scripts use --strict, and they cannot read the credentials that systemd passes to the agent.
         List<ConfigWarning> warnings = loaded.warningsOnThisHost().stream()
                 .filter(warning ->
                         !(strict && isMissingKey(warning) && warning.key().endsWith(".credential")))
@@ -65,18 +70,19 @@ record CheckCommand(Output output) implements Subcommand {
         }
         int errors = (int) warnings.stream().filter(ConfigWarning::isError).count();
         if (errors > 0) {
-            output.err().println(file + ": " + count(errors, "error") + " in its scripts");
-            // --strict asks whether the agent would run, before a reload or an upgrade. It would.
+            output.err().println(file + ": " + pluralize(errors, "error") + " in its scripts");
+            // --strict only tests whether the agent would start, and script errors do not prevent that.
             return strict ? ExitCode.DONE : ExitCode.CONFIGURATION;
         }
-        List<Finding> risks = risks(CommonOptions.runDir(parsed), file);
+        List<Finding> risks = findRedundancyRisks(CommonOptions.runDir(parsed), file);
         risks.forEach(risk -> output.err().println("warning: in the running cluster, " + Layout.sentence(risk)));
-        boolean skips =
+        boolean skipsScript =
                 warnings.stream().anyMatch(warning -> warning.reason() == ConfigWarning.WarningReason.SCRIPT_NOT_RUN);
         int instances = loaded.config().vrrp().instances().size();
         output.out()
-                .println(file + (skips ? ": usable, but a script is not run; " : ": good, ")
-                        + count(instances, "instance") + ", " + count(warnings.size() + risks.size(), "warning"));
+                .println(file + (skipsScript ? ": usable, but a script is not run; " : ": good, ")
+                        + pluralize(instances, "instance") + ", "
+                        + pluralize(warnings.size() + risks.size(), "warning"));
         return ExitCode.DONE;
     }
 
@@ -84,23 +90,25 @@ record CheckCommand(Output output) implements Subcommand {
         return warning.reason() == ConfigWarning.WarningReason.KEY_MISSING;
     }
 
-    /** Finds single points of failure. The file can't show them, so this asks the agent that runs the file, if there is one. */
-    private static List<Finding> risks(Path runDir, Path file) {
-        Set<Code> kinds =
-                Set.of(Code.NO_MANAGER_MAY_FAIL, Code.NOBODY_TAKES_OVER, Code.WEIGHT_TOO_SMALL, Code.HEALING_BLOCKED);
+    /**
+     * Returns the running cluster's single points of failure, which the file alone does not reveal. The list is
+     * empty unless an agent is running with this file.
+     */
+    private static List<Finding> findRedundancyRisks(Path runDir, Path file) {
         try {
             ClusterReport cluster = new ControlClient(runDir).ask("status-all", ClusterReport.class);
-            return Files.isSameFile(file, Path.of(cluster.file()))
-                    ? cluster.findings()
-                            .filter(problem -> kinds.contains(problem.code()))
-                            .toList()
-                    : List.of();
+            if (!Files.isSameFile(file, Path.of(cluster.file()))) {
+                return List.of();
+            }
+            return cluster.findings()
+                    .filter(finding -> REDUNDANCY_RISKS.contains(finding.code()))
+                    .toList();
         } catch (ControlException | IOException e) {
             return List.of();
         }
     }
 
-    private static String count(int number, String noun) {
+    private static String pluralize(int number, String noun) {
         return number + " " + noun + (number == 1 ? "" : "s");
     }
 }

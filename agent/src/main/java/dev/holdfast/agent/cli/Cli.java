@@ -20,7 +20,11 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
 /**
- * The commands. Built from picocli's model and not from annotations, which would be looked up by reflection at each start.
+ * Parses the {@code holdfast} command line, runs the selected {@link Subcommand}, and turns exceptions into
+ * error messages and exit codes.
+ *
+ * <p>The commands use picocli's programmatic API, because scanning annotations by reflection would slow down
+ * every start.
  */
 public final class Cli {
     /** Runs an agent until it is stopped. */
@@ -52,7 +56,7 @@ public final class Cli {
     private static final String VERSION = "--version";
     private static final Set<String> GLOBAL_OPTIONS = Set.of("-h", "--help", VERSION);
 
-    /** Commands that users try here, and the systemd command for each. */
+    /** Commands that users expect but that belong to systemd, each with the command to suggest instead. */
     private static final Map<String, String> SYSTEMD_COMMANDS = Map.of(
             "start", "sudo systemctl start holdfast",
             "stop", "sudo systemctl stop holdfast",
@@ -71,13 +75,13 @@ public final class Cli {
             Map.entry("Other", List.of("run", "completion", "help", "version")));
 
     private final Output output;
-    /** The commands by name, in the order of the reference. */
+    /** The commands by their full name, such as "heal now", in the order of the reference documentation. */
     private final Map<String, Subcommand> commands = new LinkedHashMap<>();
 
     /**
-     * Creates the commands without a terminal.
+     * Creates a non-interactive command line.
      *
-     * @param runner what {@code run} runs
+     * @param runner starts the agent for {@code holdfast run}
      */
     public Cli(Runner runner, PrintWriter out, PrintWriter err) {
         this(runner, new Output(out, Printable.writer(err), Terminal.NONE));
@@ -108,24 +112,23 @@ public final class Cli {
         commands.put("address remove", new AddressCommand(output, false));
         commands.put("alerts test", new AlertsTestCommand(output));
         commands.put("heal status", new HealStatusCommand(output));
-
         commands.put("heal now", new HealNowCommand(output));
         commands.put("completion bash", new CompletionCommand(output, this::root));
     }
 
-    /** Creates the commands with this process's terminal, if it has one. */
+    /** Creates a command line that uses this process's terminal, if it has one. */
     public static Cli ofThisProcess(Runner runner, PrintWriter out, PrintWriter err) {
-        return new Cli(
-                runner,
-                new Output(
-                        out,
-                        LogSetup.journalReads(System.getenv("JOURNAL_STREAM"))
-                                ? withLevels(Printable.writer(err))
-                                : Printable.writer(err),
-                        Terminal.ofThisProcess(System.getenv())));
+        PrintWriter errors = Printable.writer(err);
+        if (LogSetup.journalReads(System.getenv("JOURNAL_STREAM"))) {
+            errors = withLevels(errors);
+        }
+        return new Cli(runner, new Output(out, errors, Terminal.ofThisProcess(System.getenv())));
     }
 
-    /** Adds the journal's level prefix to messages that bypass the log: early in the start, and in {@code systemctl reload}. */
+    /**
+     * Returns a writer that prefixes each line with its syslog priority (4 for warnings, 3 for errors), so that
+     * journald classifies messages that bypass the logger.
+     */
     static PrintWriter withLevels(PrintWriter err) {
         return new PrintWriter(err) {
             @Override
@@ -155,39 +158,41 @@ public final class Cli {
             Thread.currentThread().interrupt();
             return output.failed("interrupted");
         } finally {
-            // Flush the warnings first, because a part of them may be printed already.
+            // Flush stderr first, so that a partly written warning is not split by the result.
             output.err().flush();
             output.out().flush();
         }
     }
 
-    /** {@code holdfast} alone is {@code holdfast status}, and {@code help X} is {@code X --help}. */
+    /** Expands a missing command to {@code status}, and {@code help X} to {@code X --help}. */
     private static List<String> expandShortcuts(List<String> words) {
         if (words.isEmpty() || (words.getFirst().startsWith("-") && !GLOBAL_OPTIONS.contains(words.getFirst()))) {
             return Stream.concat(Stream.of("status"), words.stream()).toList();
         }
-        return words.getFirst().equals("help")
-                        && words.size() > 1
-                        && !words.get(1).startsWith("-")
-                ? Stream.concat(words.stream().skip(1), Stream.of("--help")).toList()
-                : words;
+        boolean isHelpForCommand = words.getFirst().equals("help")
+                && words.size() > 1
+                && !words.get(1).startsWith("-");
+        if (isHelpForCommand) {
+            return Stream.concat(words.stream().skip(1), Stream.of("--help")).toList();
+        }
+        return words;
     }
 
     /** Gives an unknown command a clearer error than picocli does. */
     private static void requireCommand(CommandLine root, List<String> words) {
         CommandLine command = root;
         for (String word : words) {
-            Map<String, CommandLine> known = command.getSubcommands();
-            if (known.isEmpty() || word.startsWith("-")) {
+            Map<String, CommandLine> subcommands = command.getSubcommands();
+            if (subcommands.isEmpty() || word.startsWith("-")) {
                 return;
             }
-            CommandLine next = known.get(word);
+            CommandLine next = subcommands.get(word);
             if (next == null) {
                 String systemdCommand = command.getParent() == null ? SYSTEMD_COMMANDS.get(word) : null;
                 throw new ParameterException(
                         command,
                         systemdCommand == null
-                                ? "there is no command " + word + Suggestions.didYouMean(word, known.keySet())
+                                ? "there is no command " + word + Suggestions.didYouMean(word, subcommands.keySet())
                                 : "the service manager does that: " + systemdCommand);
             }
             command = next;
@@ -208,9 +213,9 @@ public final class Cli {
         if (parsed.hasMatchedOption(VERSION)) {
             name = "version";
         }
-        Subcommand known = commands.get(name);
-        if (known != null) {
-            return known.run(parsed);
+        Subcommand subcommand = commands.get(name);
+        if (subcommand != null) {
+            return subcommand.run(parsed);
         }
         return switch (name) {
             case "version" -> {
@@ -229,29 +234,15 @@ public final class Cli {
         };
     }
 
+    /** Builds picocli's model of all commands. The first word of a two-word name becomes a command group. */
     CommandSpec root() {
         CommandSpec root = CommonOptions.command(
                         "holdfast",
                         "Keeps a virtual IP on exactly one healthy host, and heals a Docker Swarm that lost its quorum.")
                 .addOption(CommonOptions.flag(VERSION, "the same as version"));
-        Map<String, CommandSpec> groups = new LinkedHashMap<>(Map.of("", root));
         commands.forEach((name, command) -> {
             List<String> words = List.of(name.split(" ", -1));
-            String group = words.size() == 1 ? "" : words.getFirst();
-            CommandSpec parent = groups.get(group);
-            if (parent == null) {
-                parent = CommonOptions.command(
-                        group,
-                        switch (group) {
-                            case "address" -> "Addresses that follow a service.";
-                            case "alerts" -> "Messages for people.";
-                            case "maintenance" -> "Takes this host out of service, and back.";
-                            case "heal" -> "Healing of the Swarm.";
-                            default -> "Completion in shells.";
-                        });
-                groups.put(group, parent);
-                root.addSubcommand(group, parent);
-            }
+            CommandSpec parent = words.size() == 1 ? root : findOrAddGroup(root, words.getFirst());
             parent.addSubcommand(words.getLast(), command.spec());
         });
         root.addSubcommand("help", CommonOptions.command("help", "Lists the commands."));
@@ -259,11 +250,29 @@ public final class Cli {
         root.usageMessage()
                 .commandListHeading("")
                 .sectionMap()
-                .put(CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Cli::groupedCommands);
+                .put(CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Cli::renderCommandList);
         return root;
     }
 
-    private static String groupedCommands(CommandLine.Help help) {
+    private static CommandSpec findOrAddGroup(CommandSpec root, String name) {
+        CommandLine existing = root.subcommands().get(name);
+        if (existing != null) {
+            return existing.getCommandSpec();
+        }
+        String description = switch (name) {
+            case "address" -> "Addresses that follow a service.";
+            case "alerts" -> "Messages for people.";
+            case "maintenance" -> "Takes this host out of service, and back.";
+            case "heal" -> "Healing of the Swarm.";
+            case "completion" -> "Completion in shells.";
+            default -> throw new IllegalArgumentException("unknown command group " + name);
+        };
+        CommandSpec group = CommonOptions.command(name, description);
+        root.addSubcommand(name, group);
+        return group;
+    }
+
+    private static String renderCommandList(CommandLine.Help help) {
         StringBuilder text = new StringBuilder();
         for (Map.Entry<String, List<String>> group : HELP_GROUPS) {
             Map<String, CommandLine.Help> listed = new LinkedHashMap<>();

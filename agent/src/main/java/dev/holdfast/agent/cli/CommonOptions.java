@@ -9,10 +9,11 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
-/** Options that several commands share. */
+/** Factories for the picocli commands, options and arguments that several {@link Subcommand}s share. */
 final class CommonOptions {
     private CommonOptions() {}
 
+    /** Creates a command that has a {@code --help} option. */
     static CommandSpec command(String name, String description) {
         CommandSpec spec = CommandSpec.create()
                 .name(name)
@@ -32,7 +33,11 @@ final class CommonOptions {
         return flag("--json", "prints JSON");
     }
 
-    /** A command's only positional argument. {@code arity} is {@code 1}, or {@code 0..1} if it may be left out. */
+    /**
+     * Creates a command's first positional argument.
+     *
+     * @param arity {@code 1} if the argument is required, {@code 0..1} if it is optional
+     */
     static PositionalParamSpec argument(String label, String arity, String description) {
         return PositionalParamSpec.builder()
                 .paramLabel(label)

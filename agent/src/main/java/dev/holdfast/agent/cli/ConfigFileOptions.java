@@ -11,9 +11,11 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** The options that select a holdfast.conf or a keepalived.conf. */
+/**
+ * Defines and evaluates the options that select the configuration: {@code -c} for Holdfast's own HOCON format,
+ * or {@code --keepalived-conf} and {@code --config-id} for a keepalived.conf.
+ */
 final class ConfigFileOptions {
-    /** The default configuration file. */
     static final Path DEFAULT = Path.of("/etc/holdfast/holdfast.conf");
 
     private static final String KEEPALIVED = "--keepalived-conf";
@@ -35,7 +37,7 @@ final class ConfigFileOptions {
                 CONFIG_ID, "ID", "the ID that @ID lines of a keepalived.conf must match (default: the host name)");
     }
 
-    /** The value of {@link #configId()}, or its default. */
+    /** Returns the value of {@code --config-id}, which defaults to the host name. */
     static String configId(ParseResult parsed) {
         return orHostName(parsed.matchedOptionValue(CONFIG_ID, ""));
     }
@@ -44,7 +46,7 @@ final class ConfigFileOptions {
         return configId.isEmpty() ? KeepalivedImporter.defaultConfigId() : configId;
     }
 
-    /** The selected file. */
+    /** Returns the file given on the command line, or the default file. */
     static Path file(ParseResult parsed) {
         if (parsed.hasMatchedOption(CONFIG_ID) && !parsed.hasMatchedOption(KEEPALIVED)) {
             throw new ParameterException(
@@ -53,12 +55,12 @@ final class ConfigFileOptions {
         return parsed.matchedOptionValue(KEEPALIVED, parsed.matchedOptionValue("-c", DEFAULT));
     }
 
-    /** Whether the command line names a file, of either kind. */
+    /** Returns whether the command line specifies a file in either format. */
     static boolean isNamed(ParseResult parsed) {
         return parsed.hasMatchedOption(KEEPALIVED) || parsed.hasMatchedOption("-c");
     }
 
-    /** Whether the file is in Holdfast's own format. */
+    /** Returns whether the selected file is in Holdfast's own format. */
     static boolean isHocon(ParseResult parsed) {
         return !parsed.hasMatchedOption(KEEPALIVED) && !ConfigLoader.isKeepalived(file(parsed));
     }
@@ -73,7 +75,7 @@ final class ConfigFileOptions {
                 : () -> ConfigLoader.load(file);
     }
 
-    /** Reads the file, and does not fail for things that are missing on this host. */
+    /** Loads the selected file leniently: resources that are missing on this host cause warnings, not errors. */
     static LoadedConfig loadForCheck(ParseResult parsed) throws ConfigException {
         Path file = file(parsed);
         return parsed.hasMatchedOption(KEEPALIVED)

@@ -17,9 +17,13 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast doctor}. */
+/**
+ * Implements {@code holdfast doctor}, which runs the {@link Doctor}'s checks and prints each problem with its
+ * fix. The command works with or without a running agent, and fails if it finds any problem.
+ */
 record DoctorCommand(Output output) implements Subcommand {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(30);
 
     @Override
     public CommandSpec spec() {
@@ -33,44 +37,50 @@ record DoctorCommand(Output output) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ConfigException, InterruptedException {
-        Optional<ClusterReport> agents = agents(parsed);
-        Doctor.Result result = examine(parsed, agents);
+        Optional<ClusterReport> cluster = fetchClusterStatus(parsed);
+        Doctor.Result result = examine(parsed, cluster);
         if (parsed.hasMatchedOption("--json")) {
             output.json(result);
         } else {
-            output.text(text(result, agents.isPresent(), parsed.hasMatchedOption("--verbose")));
+            output.text(format(result, cluster.isPresent(), parsed.hasMatchedOption("--verbose")));
         }
         return result.findings().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    private Doctor.Result examine(ParseResult parsed, Optional<ClusterReport> agents)
+    private Doctor.Result examine(ParseResult parsed, Optional<ClusterReport> cluster)
             throws ConfigException, InterruptedException {
-        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT.multipliedBy(3));
+        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), PROBE_TIMEOUT);
         if (ConfigFileOptions.isNamed(parsed)) {
             return Doctor.of(
                     ConfigFileOptions.loadForCheck(parsed),
                     ConfigFileOptions.file(parsed),
                     ConfigFileOptions.isHocon(parsed),
-                    agents,
+                    cluster,
                     agent,
-                    this::progress);
+                    this::printProgress);
         }
         // Check the file that the running agent uses.
-        Path file = agents.map(all -> all.file())
+        Path file = cluster.map(ClusterReport::file)
                 .filter(running -> !running.isEmpty())
                 .map(Path::of)
                 .orElse(ConfigFileOptions.DEFAULT);
-        if (agents.isPresent() && !Files.isReadable(file) && !isGone(file)) {
-            return Doctor.ofAgentsAlone(agents.get());
+        if (cluster.isPresent() && !Files.isReadable(file) && !isDeleted(file)) {
+            return Doctor.ofAgentsAlone(cluster.get());
         }
         if (!Files.exists(file)) {
             return Doctor.ofMissingConfig(file);
         }
         Doctor.Result result = Doctor.of(
-                ConfigLoader.loadForCheck(file), file, !ConfigLoader.isKeepalived(file), agents, agent, this::progress);
-        if (agents.isPresent()) {
-            return result;
-        }
+                ConfigLoader.loadForCheck(file),
+                file,
+                !ConfigLoader.isKeepalived(file),
+                cluster,
+                agent,
+                this::printProgress);
+        return cluster.isPresent() ? result : withAgentNotRunning(result, file);
+    }
+
+    private static Doctor.Result withAgentNotRunning(Doctor.Result result, Path file) {
         Finding stopped = new Finding(
                 Code.AGENT_NOT_RUNNING,
                 file.toString(),
@@ -85,22 +95,23 @@ record DoctorCommand(Output output) implements Subcommand {
     }
 
     /** Shows progress, because the checks take some seconds. */
-    private void progress(String what) {
+    private void printProgress(String check) {
         if (output.terminal().isPresent()) {
-            output.err().println("checking " + what + " ...");
+            output.err().println("checking " + check + " ...");
         }
     }
 
-    private static Optional<ClusterReport> agents(ParseResult parsed) {
+    /** Returns the cluster's status, or empty if no agent responds on this host. */
+    private static Optional<ClusterReport> fetchClusterStatus(ParseResult parsed) {
         try {
-            return Optional.of(
-                    new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("status-all", ClusterReport.class));
+            return Optional.of(new ControlClient(CommonOptions.runDir(parsed), STATUS_TIMEOUT)
+                    .ask("status-all", ClusterReport.class));
         } catch (ControlException e) {
             return Optional.empty();
         }
     }
 
-    private static String text(Doctor.Result result, boolean running, boolean verbose) {
+    private static String format(Doctor.Result result, boolean running, boolean verbose) {
         StringBuilder text = new StringBuilder();
         text.append(Layout.findings(result.findings()));
         if (!result.findings().isEmpty()) {
@@ -111,25 +122,27 @@ record DoctorCommand(Output output) implements Subcommand {
                     .append(running ? " checks.\n" : " checks. But no agent is running here.\n");
         }
         result.unmeasured()
-                .forEach(what -> text.append("not measured: ").append(what).append('\n'));
+                .forEach(check -> text.append("not measured: ").append(check).append('\n'));
         if (!result.openPorts().isEmpty()) {
             String lines = String.join("\n", result.openPorts());
-            text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host")
-                    .append(
-                            lines.contains("NETWORK")
-                                    ? ". Replace NETWORK with the hosts' subnet, such as 10.0.0.0/24:\n"
-                                    : ":\n")
-                    .append(lines.indent(4));
+            text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host");
+            if (lines.contains(Doctor.SUBNET_PLACEHOLDER)) {
+                text.append(". Replace NETWORK with the hosts' subnet, such as 10.0.0.0/24");
+            }
+            text.append(":\n").append(lines.indent(4));
         }
         if (verbose) {
             result.unseen()
-                    .forEach(what -> text.append("not checked: ").append(what).append('\n'));
+                    .forEach(check -> text.append("not checked: ").append(check).append('\n'));
         }
         return text.toString();
     }
 
-    /** An agent in a container has other folders, so a file counts as gone only if its folder is here. */
-    private static boolean isGone(Path file) {
+    /**
+     * Returns whether the file is missing although its directory exists. If the directory is missing too, the agent
+     * probably runs in a container with a different file system.
+     */
+    private static boolean isDeleted(Path file) {
         Path folder = file.getParent();
         return Files.notExists(file) && folder != null && Files.isDirectory(folder);
     }

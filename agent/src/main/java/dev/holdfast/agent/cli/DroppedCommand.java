@@ -12,9 +12,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast dropped}. */
+/**
+ * Implements {@code holdfast dropped}, which lists, shows or dismisses {@link DroppedChange}s.
+ *
+ * <p>After {@code docker swarm init --force-new-cluster}, the Swarm continues from one manager's Raft state.
+ * Changes that only the other managers had are lost; the agents save them so that an operator can repeat them.
+ */
 record DroppedCommand(Output output) implements Subcommand {
-    /** Longer than the engine takes to list its specs. */
+    /** Leaves time for the agent to fetch all current specs from Docker. */
     private static final Duration TIMEOUT = Duration.ofSeconds(100);
 
     @Override
@@ -57,11 +62,11 @@ record DroppedCommand(Output output) implements Subcommand {
     }
 
     private ExitCode dismiss(ControlClient agent) throws ControlException {
-        List<String> silent =
+        List<String> unreachableHosts =
                 agent.ask("dropped-dismiss", DroppedHandler.Dismissed.class).silent();
-        if (!silent.isEmpty()) {
+        if (!unreachableHosts.isEmpty()) {
             throw new ControlException(
-                    "no answer from " + String.join(", ", silent) + "; run this again when they are back");
+                    "no answer from " + String.join(", ", unreachableHosts) + "; run this again when they are back");
         }
         output.out().println("Dismissed.");
         return ExitCode.DONE;

@@ -1,14 +1,14 @@
 package dev.holdfast.agent.cli;
 
-/** How a command ends. */
+/** The exit status of a {@code holdfast} command. Scripts and the systemd unit rely on the numbers. */
 public enum ExitCode {
-    /** Done. */
+    /** The command succeeded. */
     DONE(0),
-    /** It could not be done. */
+    /** The command failed, or a check found a problem. */
     FAILED(1),
-    /** The command line is wrong. */
+    /** The command line is invalid. */
     USAGE(2),
-    /** The configuration is wrong. */
+    /** The configuration is invalid. */
     CONFIGURATION(3);
 
     private final int number;
@@ -17,7 +17,7 @@ public enum ExitCode {
         this.number = number;
     }
 
-    /** What the process exits with. */
+    /** Returns the value to pass to {@link System#exit}. */
     public int number() {
         return number;
     }

@@ -7,7 +7,7 @@ import dev.holdfast.agent.control.ControlServer;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast forget}. */
+/** Implements {@code holdfast forget}, which removes a decommissioned host from the agents' shared member list. */
 record ForgetCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {

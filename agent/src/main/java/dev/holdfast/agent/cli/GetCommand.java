@@ -12,7 +12,10 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast get}: shows the shared settings as this host uses them. */
+/**
+ * Implements {@code holdfast get}, which shows this host's effective values of the cluster-wide settings that
+ * {@link SetCommand} changes. A value in the host's own file overrides the cluster's value.
+ */
 record GetCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
@@ -24,21 +27,21 @@ record GetCommand(Output output) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        Optional<SettingKey> only =
+        Optional<SettingKey> requestedKey =
                 parsed.hasMatchedPositional(0) ? Optional.of(SetCommand.key(parsed)) : Optional.empty();
         Stream<SettingStatus> settings =
                 Stream.of(new ControlClient(CommonOptions.runDir(parsed)).ask("get", SettingStatus[].class));
-        if (only.isPresent()) {
-            settings.filter(setting -> setting.key() == only.get())
+        if (requestedKey.isPresent()) {
+            settings.filter(setting -> setting.key() == requestedKey.get())
                     .forEach(setting -> output.text(setting.value() + "\n"));
         } else {
-            output.text(Layout.table(List.of("KEY", "VALUE", "FROM"), settings.map(GetCommand::row)));
+            output.text(Layout.table(List.of("KEY", "VALUE", "FROM"), settings.map(GetCommand::toRow)));
         }
         return ExitCode.DONE;
     }
 
-    /** People paste this table into bug reports, so it has only the host of the alert URL. */
-    private static List<String> row(SettingStatus setting) {
+    /** Formats a table row. The alert URL is cut off after its host name, because the rest may be a secret. */
+    private static List<String> toRow(SettingStatus setting) {
         String value = setting.value();
         if (setting.key() == SettingKey.ALERTS) {
             value = EffectiveSettings.alertUrl(value)

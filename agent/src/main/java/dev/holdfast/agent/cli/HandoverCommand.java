@@ -7,9 +7,12 @@ import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast handover}: succeeds only if each instance was handed over. */
+/**
+ * Implements {@code holdfast handover}, which asks the agent to pass the VRRP MASTER role, and with it the
+ * virtual addresses, to another host. The command fails unless every selected instance was handed over.
+ */
 record HandoverCommand(Output output) implements Subcommand {
-    /** Twice the longest possible Skew_Time, 40.95 s, plus a margin. */
+    /** Covers the longest hand-over: twice VRRP's maximum Skew_Time of 40.95 s, plus a margin. */
     static final Duration TIMEOUT = Duration.ofSeconds(100);
 
     @Override

@@ -9,10 +9,17 @@ import java.util.Objects;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast heal now}: shows what it would do, and does it after the user confirms. */
+/**
+ * Implements {@code holdfast heal now}, with which an operator forces a new Swarm cluster from this host
+ * ({@code docker swarm init --force-new-cluster}) without waiting for automatic healing. The command prints a
+ * preview and asks for confirmation first.
+ */
 record HealNowCommand(Output output) implements Subcommand {
     private static final Duration PREVIEW_TIMEOUT = Duration.ofSeconds(100);
-    /** The wait for the slot, the force, the election and the network may each take over a minute. */
+    /**
+     * Covers four steps that may each take over a minute: waiting for an operation in progress, the force, the
+     * leader election, and the recovery of the overlay network.
+     */
     private static final Duration HEAL_TIMEOUT = Duration.ofMinutes(6);
 
     @Override
@@ -29,7 +36,7 @@ record HealNowCommand(Output output) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ControlException {
         Path runDir = CommonOptions.runDir(parsed);
         HealNow.Preview preview = new ControlClient(runDir, PREVIEW_TIMEOUT).ask("heal-preview", HealNow.Preview.class);
-        output.text(preview(preview));
+        output.text(describePreview(preview));
         output.out().flush();
         if (!preview.wouldForce()) {
             return output.failed("nothing was done: " + preview.explanation());
@@ -38,7 +45,7 @@ record HealNowCommand(Output output) implements Subcommand {
             return output.failed("nothing was done: answer yes at a terminal, or use --yes");
         }
         HealNow.Outcome outcome = new ControlClient(runDir, HEAL_TIMEOUT).ask("heal-now", HealNow.Outcome.class);
-        String text = outcome(outcome);
+        String text = describeOutcome(outcome);
         if (!outcome.networkWorks()) {
             return output.failed(text);
         }
@@ -54,8 +61,7 @@ record HealNowCommand(Output output) implements Subcommand {
                         .isPresent();
     }
 
-    /** What {@code heal now} would do, shown before the user confirms. */
-    private static String preview(HealNow.Preview preview) {
+    private static String describePreview(HealNow.Preview preview) {
         StringBuilder text = new StringBuilder();
         text.append("Swarm: ")
                 .append(Objects.toString(preview.state(), "not checked yet"))
@@ -63,23 +69,15 @@ record HealNowCommand(Output output) implements Subcommand {
                 .append(preview.detail())
                 .append('\n');
         for (HealNow.Other manager : preview.managers()) {
-            text.append("Manager ")
-                    .append(manager.name())
-                    .append(": ")
-                    .append(
-                            switch (manager.answer()) {
-                                case ANSWERS -> "answers";
-                                case SILENT -> "does not answer";
-                                case NOT_ASKED -> "could not be asked";
-                            })
-                    .append('\n');
+            String reachability = switch (manager.answer()) {
+                case ANSWERS -> "answers";
+                case SILENT -> "does not answer";
+                case NOT_ASKED -> "could not be asked";
+            };
+            text.append("Manager %s: %s\n".formatted(manager.name(), reachability));
         }
-        for (HealNow.Overruled overruled : preview.overruled()) {
-            text.append("Condition [")
-                    .append(overruled.reason())
-                    .append("]: ")
-                    .append(overruled.text())
-                    .append("; heal now overrides it\n");
+        for (HealNow.Overruled condition : preview.overruled()) {
+            text.append("Condition [%s]: %s; heal now overrides it\n".formatted(condition.reason(), condition.text()));
         }
         if (preview.wouldForce()) {
             text.append("\nThis command makes this host the only manager of the Swarm, advertising ")
@@ -90,23 +88,21 @@ record HealNowCommand(Output output) implements Subcommand {
                     .append("If a majority of managers still runs where this host can't reach it, all changes that it")
                     .append(" makes from now on will be lost.\n");
         } else {
-            text.append("\nThis command can't heal here [")
-                    .append(preview.reason())
-                    .append("]: ")
-                    .append(preview.explanation())
-                    .append('\n');
+            text.append("\nThis command can't heal here [%s]: %s\n".formatted(preview.reason(), preview.explanation()));
         }
         return text.toString();
     }
-    /** What {@code heal now} did, in one line. */
-    private static String outcome(HealNow.Outcome outcome) {
+
+    private static String describeOutcome(HealNow.Outcome outcome) {
         return switch (outcome.result()) {
-            case SUCCESS ->
-                outcome.networkWorks()
-                        ? "healed, this host leads the Swarm (" + outcome.detail()
-                                + "). The services restart now; docker service ls shows when they run"
-                        : "this host leads the Swarm, but its overlay network is dead: restart Docker ("
-                                + outcome.detail() + ")";
+            case SUCCESS -> {
+                if (outcome.networkWorks()) {
+                    yield "healed, this host leads the Swarm (" + outcome.detail()
+                            + "). The services restart now; docker service ls shows when they run";
+                }
+                yield "this host leads the Swarm, but its overlay network is dead: restart Docker (" + outcome.detail()
+                        + ")";
+            }
             case FAILURE -> "the force did not help (" + outcome.detail() + ")";
             case CANCELLED -> "nothing was forced: " + outcome.detail();
             case RUNNING, UNKNOWN -> "the result is not known; see: holdfast heal status";

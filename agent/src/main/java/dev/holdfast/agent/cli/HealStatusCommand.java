@@ -8,7 +8,7 @@ import java.time.Instant;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast heal status}. */
+/** Implements {@code holdfast heal status}, which prints the agent's {@link HealReport} as text or JSON. */
 record HealStatusCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
@@ -19,11 +19,11 @@ record HealStatusCommand(Output output) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        HealReport heal = new ControlClient(CommonOptions.runDir(parsed)).ask("heal", HealReport.class);
+        HealReport report = new ControlClient(CommonOptions.runDir(parsed)).ask("heal", HealReport.class);
         if (parsed.hasMatchedOption("--json")) {
-            output.json(heal);
+            output.json(report);
         } else {
-            output.text(HealText.status(heal, Instant.now()));
+            output.text(HealText.status(report, Instant.now()));
         }
         return ExitCode.DONE;
     }

@@ -14,9 +14,10 @@ import java.util.Locale;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast history}. */
+/** Implements {@code holdfast history}, which prints the cluster's events by day, and then the open problems. */
 record HistoryCommand(Output output) implements Subcommand {
-    private static final DateTimeFormatter DAY = DateTimeFormatter.ofPattern("EEEE, uuuu-MM-dd", Locale.US);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final DateTimeFormatter DAY_FORMAT = DateTimeFormatter.ofPattern("EEEE, uuuu-MM-dd", Locale.US);
 
     @Override
     public CommandSpec spec() {
@@ -27,27 +28,28 @@ record HistoryCommand(Output output) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        ControlCommands.Past past = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(10))
-                .ask("history", ControlCommands.Past.class);
+        ControlCommands.Past history =
+                new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("history", ControlCommands.Past.class);
         if (parsed.hasMatchedOption("--json")) {
-            output.json(past);
+            output.json(history);
         } else {
-            output.text(text(past.events()) + Layout.after("\nStill open:\n", Layout.findings(past.problems())));
+            output.text(formatEvents(history.events())
+                    + Layout.after("\nStill open:\n", Layout.findings(history.problems())));
         }
         return ExitCode.DONE;
     }
 
-    private static String text(List<Event> events) {
+    private static String formatEvents(List<Event> events) {
         StringBuilder text = new StringBuilder();
-        String day = "";
+        String currentDay = "";
         for (Event event : events) {
-            ZonedDateTime at = event.at().atZone(ZoneId.systemDefault());
-            if (!day.equals(DAY.format(at))) {
-                day = DAY.format(at);
-                text.append(day).append('\n');
+            ZonedDateTime time = event.at().atZone(ZoneId.systemDefault());
+            if (!currentDay.equals(DAY_FORMAT.format(time))) {
+                currentDay = DAY_FORMAT.format(time);
+                text.append(currentDay).append('\n');
             }
             text.append(String.format(
-                    Locale.ROOT, "  %tT  %-16s  %s\n", at, event.kind().label(), event.text()));
+                    Locale.ROOT, "  %tT  %-16s  %s\n", time, event.kind().label(), event.text()));
         }
         return events.isEmpty() ? "Nothing has happened yet.\n" : text.toString();
     }

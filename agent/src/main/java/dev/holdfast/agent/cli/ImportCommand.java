@@ -7,7 +7,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast import}. */
+/** Implements {@code holdfast import}, which converts a keepalived.conf to Holdfast's format and prints it. */
 record ImportCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {

@@ -39,17 +39,30 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast init}: asks, or takes options, and writes the first configuration. */
+/**
+ * Implements {@code holdfast init}, which writes a host's first configuration. It handles three cases:
+ * <ul>
+ * <li>The host has a keepalived.conf: the file is imported.
+ * <li>Another host already advertises the virtual address: its VRRP settings are copied from its adverts.
+ * <li>The address is free: a new cluster is set up, with a token for {@link JoinCommand}.
+ * </ul>
+ *
+ * <p>Each value comes from its option, from a prompt at the terminal, or from {@link InitDefaults}.
+ *
+ * @param keepalivedConf the path at which to look for a keepalived.conf
+ */
 record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
-    /** Where keepalived has its configuration. */
+    /** The default location of keepalived's configuration. */
     static final Path KEEPALIVED_CONF = Path.of("/etc/keepalived/keepalived.conf");
 
     private static final Path STDOUT = Path.of("-");
-    private static final Pattern COMMA = Pattern.compile("\\s*[, ]\\s*");
-    private static final String SHARE_A_SECRET =
+    private static final Pattern LIST_SEPARATOR = Pattern.compile("\\s*[, ]\\s*");
+    private static final String SHARE_TOKEN_HINT =
             "Then give them one token: sudo holdfast token on one host, and sudo holdfast join THAT_HOST on the others.";
-    private static final String SWARM = "swarm";
-    private static final Set<String> ONLY_IN_KEEPALIVED =
+    /** The value of {@code --peers} that selects the addresses of the Swarm's nodes. */
+    private static final String PEERS_FROM_SWARM = "swarm";
+
+    private static final Set<String> UNSUPPORTED_KEEPALIVED_BLOCKS =
             Set.of("virtual_server", "static_ipaddress", "static_routes", "static_rules");
 
     @Override
@@ -98,20 +111,21 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     public ExitCode run(ParseResult parsed) {
         Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT);
         try {
-            boolean replaces = !file.equals(STDOUT) && ConfigDraft.hasSettings(file);
+            boolean hasExistingConfig = !file.equals(STDOUT) && ConfigDraft.hasSettings(file);
             boolean force = parsed.hasMatchedOption("--force");
-            if (replaces && !force) {
+            if (hasExistingConfig && !force) {
                 return output.failed(
                         file + " is a configuration already; --force replaces it, --output writes another one");
             }
             if (!parsed.hasMatchedOption("--vip")
                     && Files.isReadable(keepalivedConf)
-                    && confirms(parsed, "Take over " + keepalivedConf + "?", true)) {
+                    && confirm(parsed, "Take over " + keepalivedConf + "?", true)) {
                 return importKeepalived(parsed, file);
             }
             HostSurvey host = HostSurvey.collect(URI.create(SwarmConfig.dockerHostOf(System.getenv())));
-            // --force overrides only one refusal. Replacing a file must not also allow two holders of the address.
-            return write(parsed, host, place(parsed, host, force && !replaces), file);
+            // --force overrides one safety check at a time. If it is needed to replace a file, it does not also permit
+            // an address conflict.
+            return createConfiguration(parsed, host, chooseVip(parsed, host, force && !hasExistingConfig), file);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         } catch (InitRefusedException | EngineException e) {
@@ -124,9 +138,14 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
     }
 
-    /** Without a terminal and without --yes, the answer is no. */
-    private boolean confirms(ParseResult parsed, String question, boolean byDefault) {
-        return parsed.hasMatchedOption("--yes") ? byDefault : output.terminal().confirms(question, byDefault);
+    /**
+     * Asks a yes/no question. With {@code --yes} the default is taken; otherwise, without a terminal, the answer is
+     * no.
+     */
+    private boolean confirm(ParseResult parsed, String question, boolean defaultAnswer) {
+        return parsed.hasMatchedOption("--yes")
+                ? defaultAnswer
+                : output.terminal().confirms(question, defaultAnswer);
     }
 
     /** Imports the keepalived.conf, writes the result, and offers to switch the services. */
@@ -138,37 +157,40 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             return output.refused(e);
         }
         output.warnings(imported.warnings());
-        boolean broken = imported.warnings().stream().anyMatch(ConfigWarning::isError);
-        if (broken && !parsed.hasMatchedOption("--force")) {
+        boolean hasErrors = imported.warnings().stream().anyMatch(ConfigWarning::isError);
+        if (hasErrors && !parsed.hasMatchedOption("--force")) {
             output.err()
                     .println("Nothing was written. Change these lines and run holdfast init again, or add --force.");
             return ExitCode.CONFIGURATION;
         }
-        ExitCode written = write(
-                draft(
-                        parsed,
-                        file,
-                        imported.hocon(),
-                        EffectiveSettings.alertUrl(parsed.matchedOptionValue("--alerts", EffectiveSettings.OFF))),
+        Optional<URI> alertUrl =
+                EffectiveSettings.alertUrl(parsed.matchedOptionValue("--alerts", EffectiveSettings.OFF));
+        ExitCode writeResult = checkAndWrite(
+                createDraft(parsed, file, imported.hocon(), alertUrl),
                 imported.warnings(),
                 file,
-                "Wrote " + file + ", for this host. Run holdfast init on the other hosts too.\n" + SHARE_A_SECRET);
-        if (written != ExitCode.DONE || file.equals(STDOUT)) {
-            return written;
+                "Wrote " + file + ", for this host. Run holdfast init on the other hosts too.\n" + SHARE_TOKEN_HINT);
+        if (writeResult != ExitCode.DONE || file.equals(STDOUT)) {
+            return writeResult;
         }
-        boolean losesMore =
-                imported.warnings().stream().anyMatch(warning -> ONLY_IN_KEEPALIVED.contains(warning.key()));
-        if (losesMore) {
+        boolean usesUnsupportedFeatures =
+                imported.warnings().stream().anyMatch(warning -> UNSUPPORTED_KEEPALIVED_BLOCKS.contains(warning.key()));
+        if (usesUnsupportedFeatures) {
             output.out()
                     .println(
                             "keepalived also balances load or sets static addresses or routes here. That ends when it stops.");
         }
+        return offerSwitchFromKeepalived(parsed, file, !hasErrors && !usesUnsupportedFeatures);
+    }
+
+    private ExitCode offerSwitchFromKeepalived(ParseResult parsed, Path file, boolean recommended)
+            throws InterruptedException {
         output.err().flush();
         output.out().flush();
         KeepalivedSwitch services = KeepalivedSwitch.onThisHost(output);
         if (file.equals(ConfigFileOptions.DEFAULT)
                 && services.isPossible()
-                && confirms(parsed, "Stop and disable keepalived, and start Holdfast now?", !broken && !losesMore)) {
+                && confirm(parsed, "Stop and disable keepalived, and start Holdfast now?", recommended)) {
             return services.run();
         }
         output.out()
@@ -180,53 +202,58 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     /**
      * The virtual address and what was found in its network.
      *
-     * @param heard the adverts received on the interface
+     * @param adverts the adverts received on the interface
      * @param master the advert of the MASTER to join; empty if no host has the address
      */
     private record VipLocation(
-            VipAddress vip, InterfaceInfo card, Set<ObservedAdvert> heard, Optional<ObservedAdvert> master) {}
+            VipAddress vip, InterfaceInfo nic, Set<ObservedAdvert> adverts, Optional<ObservedAdvert> master) {}
 
-    /** Asks for the address until it is one that this host can have. */
-    private VipLocation place(ParseResult parsed, HostSurvey host, boolean force)
+    /**
+     * Determines the virtual address and its interface, and scans the network for a current holder. An interactive
+     * user is asked for another address if this one cannot be used safely.
+     */
+    private VipLocation chooseVip(ParseResult parsed, HostSurvey host, boolean force)
             throws InterruptedException, InitRefusedException {
         Optional<Integer> id = Optional.ofNullable(parsed.<String>matchedOptionValue("--virtual-router-id", null))
-                .map(InitCommand::virtualRouterId);
+                .map(InitCommand::parseRouterId);
         while (true) {
-            VipAddress vip = answer(
+            VipAddress vip = optionOrPrompt(
                     parsed,
                     "--vip",
                     "The virtual address, in this host's network: a free one, or the one that other hosts have already",
                     "",
                     text -> InitDefaults.vip(text, host));
-            InterfaceInfo card = answer(
+            String defaultInterface = InitDefaults.card(vip.address(), host)
+                    .map(InterfaceInfo::name)
+                    .orElse("");
+            InterfaceInfo nic = optionOrPrompt(
                     parsed,
                     "--interface",
                     "The network interface",
-                    InitDefaults.card(vip.address(), host)
-                            .map(InterfaceInfo::name)
-                            .orElse(""),
-                    name -> card(name, host));
+                    defaultInterface,
+                    name -> requireInterface(name, host));
             if (isInteractive(parsed)) {
-                output.err().println("Listening on " + card.name() + " for other virtual routers, 3 s ...");
+                output.err().println("Listening on " + nic.name() + " for other virtual routers, 3 s ...");
                 output.err().flush();
             }
-            Set<ObservedAdvert> heard = Set.of();
+            Set<ObservedAdvert> adverts = Set.of();
             try {
-                VipHolderToJoin found = host.find(vip.address(), card);
-                heard = found.heard();
-                Optional<ObservedAdvert> master = found.toJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
+                VipHolderToJoin scan = host.find(vip.address(), nic);
+                adverts = scan.heard();
+                Optional<ObservedAdvert> master = scan.toJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
                 if (master.isPresent()) {
                     VipHolderToJoin.checkAddresses(master.get(), vip.address(), host);
                 }
-                return new VipLocation(vip, card, heard, master);
+                return new VipLocation(vip, nic, adverts, master);
             } catch (InitRefusedException e) {
                 if (force) {
                     output.err().println("warning: " + e.getMessage());
-                    return new VipLocation(vip, card, heard, Optional.empty());
+                    return new VipLocation(vip, nic, adverts, Optional.empty());
                 }
-                if (parsed.hasMatchedOption("--vip")
-                        || !isInteractive(parsed)
-                        || e.refusal() == InitRefusal.CLUSTER_RUNS) {
+                boolean canAskAgain = isInteractive(parsed)
+                        && !parsed.hasMatchedOption("--vip")
+                        && e.refusal() != InitRefusal.CLUSTER_RUNS;
+                if (!canAskAgain) {
                     throw e;
                 }
                 output.err().println(e.getMessage());
@@ -234,46 +261,53 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
     }
 
-    /** Asks for the remaining settings and writes the file. */
-    private ExitCode write(ParseResult parsed, HostSurvey host, VipLocation place, Path file)
-            throws IOException, InitRefusedException, InterruptedException {
-        Optional<ObservedAdvert> master = place.master();
-        String address = place.vip().address().toString();
+    /** Determines the remaining VRRP settings, copying them from the current MASTER if there is one. */
+    private InitConfigFile collectSettings(ParseResult parsed, HostSurvey host, VipLocation location)
+            throws InitRefusedException {
+        Optional<ObservedAdvert> master = location.master();
+        String address = location.vip().address().toString();
         master.ifPresent(router -> output.err()
                 .println(router.source() + " has " + address + " now, with the virtual router id "
                         + router.virtualRouterId() + ". This host joins it."));
-        InitDefaults.addresses(place.vip(), master, host).stream()
+        InitDefaults.addresses(location.vip(), master, host).stream()
                 .skip(1)
-                .forEach(more -> output.err()
-                        .println("It also advertises " + more.address() + ", which this host will take over too."));
+                .forEach(extraVip -> output.err()
+                        .println("It also advertises " + extraVip.address() + ", which this host will take over too."));
 
-        List<IpAddress> peers = peers(parsed, host, place);
-        int id = master.isPresent() ? master.get().virtualRouterId() : virtualRouterId(parsed, place);
-        Map<String, Integer> priorities = priorities(parsed, host, place);
-        InitConfigFile configFile = new InitConfigFile(
-                InitDefaults.addresses(place.vip(), master, host),
-                place.card().name(),
-                Host.isWireless(place.card().name()),
+        List<IpAddress> peers = choosePeers(parsed, host, location);
+        int id = master.isPresent() ? master.get().virtualRouterId() : chooseRouterId(parsed, location);
+        Map<String, Integer> priorities = choosePriorities(parsed, host, location);
+        return new InitConfigFile(
+                InitDefaults.addresses(location.vip(), master, host),
+                location.nic().name(),
+                Host.isWireless(location.nic().name()),
                 id,
                 master.map(ObservedAdvert::settings).orElse(ObservedAdvert.Settings.USUAL),
                 priorities,
                 peers,
                 parsed.hasMatchedOption("--peers") || isUnicast(master),
                 host.route().map(DefaultGateway.DefaultRoute::gateway));
-        Optional<URI> alerts = answer(
+    }
+
+    /** Writes a new configuration, offers to start the service, and prints the steps for the other hosts. */
+    private ExitCode createConfiguration(ParseResult parsed, HostSurvey host, VipLocation location, Path file)
+            throws IOException, InitRefusedException, InterruptedException {
+        InitConfigFile configFile = collectSettings(parsed, host, location);
+        String address = location.vip().address().toString();
+        Optional<URI> alerts = optionOrPrompt(
                 parsed,
                 "--alerts",
                 "A URL for messages, such as https://ntfy.sh/A-TOPIC-THAT-NOBODY-GUESSES",
                 EffectiveSettings.OFF,
                 EffectiveSettings::alertUrl);
-        ConfigDraft draft = draft(parsed, file, configFile.text(), alerts);
-        String next = "This host will be a standby for " + address + ", unless you gave it the highest priority.\n"
+        ConfigDraft draft = createDraft(parsed, file, configFile.text(), alerts);
+        String nextSteps = "This host will be a standby for " + address + ", unless you gave it the highest priority.\n"
                 + "Its adverts are not signed, like the others'. Run holdfast init on those hosts too.\n"
-                + SHARE_A_SECRET;
-        if (master.isEmpty()) {
-            draft.setSecret(secret(file));
+                + SHARE_TOKEN_HINT;
+        if (location.master().isEmpty()) {
+            draft.setSecret(loadOrCreateSecret(file));
             draft.set("peers.sign-adverts", "always");
-            next = "Then, on each other host: sudo holdfast join " + address
+            nextSteps = "Then, on each other host: sudo holdfast join " + address
                     + "\nIt asks for the token. To print that here: sudo holdfast token";
             if (file.equals(STDOUT)) {
                 output.err()
@@ -281,24 +315,24 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                                 + ", with mode 600. To make one: openssl rand -hex 32");
             }
         }
-        ExitCode written = write(draft, List.of(), file, "Wrote " + file + ".");
-        if (written != ExitCode.DONE || file.equals(STDOUT)) {
-            return written;
+        ExitCode writeResult = checkAndWrite(draft, List.of(), file, "Wrote " + file + ".");
+        if (writeResult != ExitCode.DONE || file.equals(STDOUT)) {
+            return writeResult;
         }
-        ExitCode started = ServiceStart.onThisHost(output).offer(file, isInteractive(parsed));
-        output.out().println(next);
-        return started;
+        ExitCode startResult = ServiceStart.onThisHost(output).offer(file, isInteractive(parsed));
+        output.out().println(nextSteps);
+        return startResult;
     }
 
-    /** Keeps a secret that is there: other hosts may have it. */
-    private static ClusterSecret secret(Path file) throws IOException {
+    /** Returns the existing secret, which other hosts may already share, or else a new random one. */
+    private static ClusterSecret loadOrCreateSecret(Path file) throws IOException {
         Path existing = ConfigDraft.secretFile(file);
         return Files.isRegularFile(existing)
                 ? ClusterSecret.parse(Files.readString(existing).stripTrailing())
                 : ClusterSecret.random();
     }
 
-    private static ConfigDraft draft(ParseResult parsed, Path file, String text, Optional<URI> alerts) {
+    private static ConfigDraft createDraft(ParseResult parsed, Path file, String text, Optional<URI> alerts) {
         String comment = alerts.isEmpty()
                 ? ""
                 : "# Only the first value. To change it on all hosts: sudo holdfast set alerts URL\n";
@@ -314,77 +348,86 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         return master.filter(router -> router.settings().unicast()).isPresent();
     }
 
-    private Map<String, Integer> priorities(ParseResult parsed, HostSurvey host, VipLocation place) {
-        if (place.master().isPresent() && !parsed.hasMatchedOption("--nodes")) {
+    private Map<String, Integer> choosePriorities(ParseResult parsed, HostSurvey host, VipLocation location) {
+        if (location.master().isPresent() && !parsed.hasMatchedOption("--nodes")) {
             return Map.of(
-                    host.hostName(), InitDefaults.priorityBelow(place.master().get(), place.card()));
+                    host.hostName(),
+                    InitDefaults.priorityBelow(location.master().get(), location.nic()));
         }
         List<String> nodes = host.nodes().isEmpty() ? List.of(host.hostName()) : host.nodes();
-        return answer(
+        return optionOrPrompt(
                 parsed,
                 "--nodes",
                 "The names of all nodes, highest priority first, as in cube01,cube02,cube03",
                 String.join(",", nodes),
-                text -> InitDefaults.priorities(list(text)));
+                text -> InitDefaults.priorities(splitList(text)));
     }
 
-    private List<IpAddress> peers(ParseResult parsed, HostSurvey host, VipLocation place) throws InitRefusedException {
-        IpFamily family = place.vip().address().family();
-        if (!isUnicast(place.master())) {
-            return peers(
-                    parsed.matchedOptionValue("--peers", SWARM).strip(),
+    /** Returns the unicast peers. They are mandatory if the MASTER that this host joins uses unicast. */
+    private List<IpAddress> choosePeers(ParseResult parsed, HostSurvey host, VipLocation location)
+            throws InitRefusedException {
+        IpFamily family = location.vip().address().family();
+        if (!isUnicast(location.master())) {
+            return resolvePeers(
+                    parsed.matchedOptionValue("--peers", PEERS_FROM_SWARM).strip(),
                     parsed.hasMatchedOption("--peers"),
                     family,
                     host,
-                    place.card());
+                    location.nic());
         }
-        ObservedAdvert master = place.master().orElseThrow();
+        ObservedAdvert master = location.master().orElseThrow();
         if (!parsed.hasMatchedOption("--peers") && !isInteractive(parsed)) {
             throw new InitRefusedException(
                     InitRefusal.PEERS_UNKNOWN,
-                    master.source() + " advertises " + place.vip().address()
+                    master.source() + " advertises " + location.vip().address()
                             + " by unicast, and its peers are not known here; name all hosts: --peers ADDRESS,...");
         }
-        return answer(
+        return optionOrPrompt(
                 parsed,
                 "--peers",
                 "The addresses of all hosts of this virtual router, which advertises by unicast",
                 "",
                 text -> {
-                    List<IpAddress> all = peers(text, true, family, host, place.card());
-                    if (!all.contains(master.source())) {
+                    List<IpAddress> peers = resolvePeers(text, /* required= */ true, family, host, location.nic());
+                    if (!peers.contains(master.source())) {
                         throw new IllegalArgumentException(
                                 master.source() + " is missing from the list; it has the address now");
                     }
-                    return all;
+                    return peers;
                 });
     }
 
-    private static List<IpAddress> peers(
-            String value, boolean required, IpFamily family, HostSurvey host, InterfaceInfo card) {
-        if (!value.equals(SWARM)) {
-            return list(value).stream().map(IpAddress::parse).toList();
+    /**
+     * Resolves a value of {@code --peers} to addresses.
+     *
+     * @param required whether to throw, rather than return an empty list, if the Swarm's addresses are unusable
+     */
+    private static List<IpAddress> resolvePeers(
+            String value, boolean required, IpFamily family, HostSurvey host, InterfaceInfo nic) {
+        if (!value.equals(PEERS_FROM_SWARM)) {
+            return splitList(value).stream().map(IpAddress::parse).toList();
         }
-        List<IpAddress> found = host.nodeAddresses().stream()
+        List<IpAddress> nodeAddresses = host.nodeAddresses().stream()
                 .filter(address -> address.family() == family)
                 .toList();
-        if (required && found.isEmpty()) {
+        if (required && nodeAddresses.isEmpty()) {
             throw new IllegalArgumentException("--peers swarm: no Swarm here lists the addresses of its nodes");
         }
-        // Adverts leave from this interface. Peers that expect them from the Swarm's own network would refuse them.
-        boolean usable = found.size() >= host.nodes().size()
-                && card.addresses().stream().anyMatch(own -> found.contains(own.address()));
+        // The Swarm's addresses are usable only if the Swarm runs on the VRRP interface. Otherwise the peers would
+        // reject adverts for their unexpected source address.
+        boolean usable = nodeAddresses.size() >= host.nodes().size()
+                && nic.addresses().stream().anyMatch(own -> nodeAddresses.contains(own.address()));
         if (required && !usable) {
             throw new IllegalArgumentException(
-                    "--peers swarm: the Swarm does not list every node's address on the network of " + card.name()
+                    "--peers swarm: the Swarm does not list every node's address on the network of " + nic.name()
                             + "; name them: --peers ADDRESS,...");
         }
-        return usable ? found : List.of();
+        return usable ? nodeAddresses : List.of();
     }
 
-    private static InterfaceInfo card(String name, HostSurvey host) {
+    private static InterfaceInfo requireInterface(String name, HostSurvey host) {
         return host.cards().stream()
-                .filter(card -> card.name().equals(name))
+                .filter(nic -> nic.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(
                         (name.isEmpty() ? "--interface NAME is missing" : "this host has no interface " + name)
@@ -392,23 +435,23 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                                 + host.cards().stream().map(InterfaceInfo::name).collect(Collectors.joining(", "))));
     }
 
-    private int virtualRouterId(ParseResult parsed, VipLocation place) {
-        int id = answer(
+    private int chooseRouterId(ParseResult parsed, VipLocation location) {
+        int id = optionOrPrompt(
                 parsed,
                 "--virtual-router-id",
                 "The virtual router id",
-                String.valueOf(InitDefaults.virtualRouterId(place.heard())),
-                InitCommand::virtualRouterId);
-        place.heard().stream()
+                String.valueOf(InitDefaults.virtualRouterId(location.adverts())),
+                InitCommand::parseRouterId);
+        location.adverts().stream()
                 .filter(router -> router.virtualRouterId() == id)
                 .findFirst()
                 .ifPresent(router -> output.err()
                         .println("warning: " + router.source() + " uses the virtual router id " + id + " on "
-                                + place.card().name() + " for other addresses"));
+                                + location.nic().name() + " for other addresses"));
         return id;
     }
 
-    private static int virtualRouterId(String text) {
+    private static int parseRouterId(String text) {
         if (!text.matches("\\d{1,3}") || Integer.parseInt(text) < 1 || Integer.parseInt(text) > 255) {
             throw new IllegalArgumentException("\"" + text + "\" is not a virtual router id of 1..255");
         }
@@ -416,18 +459,18 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /**
-     * Takes the option's value if it is given. Otherwise asks at the terminal until the answer is valid, or uses the
-     * default.
+     * Returns the option's value if it is given. Otherwise prompts until the input is valid, or uses the default if
+     * the session is not interactive.
      *
-     * @param reader throws IllegalArgumentException, with a message for people, if the text is wrong
+     * @param parser parses the text; throws {@link IllegalArgumentException} with a message for the user
      */
-    private <T> T answer(
-            ParseResult parsed, String option, String question, String defaultValue, Function<String, T> reader) {
+    private <T> T optionOrPrompt(
+            ParseResult parsed, String option, String question, String defaultValue, Function<String, T> parser) {
         if (parsed.hasMatchedOption(option)) {
-            return reader.apply(parsed.<String>matchedOptionValue(option, "").strip());
+            return parser.apply(parsed.<String>matchedOptionValue(option, "").strip());
         }
         if (!isInteractive(parsed)) {
-            return reader.apply(defaultValue);
+            return parser.apply(defaultValue);
         }
         while (true) {
             String answer = output.terminal()
@@ -435,7 +478,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .orElseThrow(() -> new IllegalArgumentException("no answer, so nothing was written"))
                     .strip();
             try {
-                return reader.apply(answer.isEmpty() ? defaultValue : answer);
+                return parser.apply(answer.isEmpty() ? defaultValue : answer);
             } catch (IllegalArgumentException e) {
                 output.err().println(e.getMessage());
                 output.err().flush();
@@ -447,8 +490,11 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         return output.terminal().isPresent() && !parsed.hasMatchedOption("--yes");
     }
 
-    private static List<String> list(String text) {
-        return COMMA.splitAsStream(text).filter(part -> !part.isEmpty()).toList();
+    private static List<String> splitList(String text) {
+        return LIST_SEPARATOR
+                .splitAsStream(text)
+                .filter(part -> !part.isEmpty())
+                .toList();
     }
 
     /**
@@ -457,16 +503,16 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
      * @param printedWarnings warnings that were printed already
      * @param nextSteps the message to print after writing
      */
-    private ExitCode write(ConfigDraft draft, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
+    private ExitCode checkAndWrite(ConfigDraft draft, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
             throws IOException {
         boolean print = file.equals(STDOUT);
         try (draft) {
             LoadedConfig loaded =
                     print ? HoconLoader.ofThisHost().forCheck().load("the configuration", draft.text()) : draft.check();
-            Set<String> known =
+            Set<String> alreadyPrinted =
                     printedWarnings.stream().map(ConfigWarning::text).collect(Collectors.toSet());
             output.warnings(ConfigDraft.warnings(loaded).stream()
-                    .filter(warning -> !known.contains(warning.text()))
+                    .filter(warning -> !alreadyPrinted.contains(warning.text()))
                     .toList());
             for (Finding finding : HostSurvey.dataAtRisk(URI.create(SwarmConfig.dockerHostOf(System.getenv())))) {
                 output.err()

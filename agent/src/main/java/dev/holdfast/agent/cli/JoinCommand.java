@@ -39,7 +39,15 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast join}: makes this host a member of a running cluster. */
+/**
+ * Implements {@code holdfast join}, which adds this host to a running Holdfast cluster.
+ *
+ * <p>The command authenticates to one member with the cluster's token, fetches the member's settings, adapts
+ * them to this host with a {@link JoinPlan}, and registers this host. A host that is already configured keeps
+ * its own settings unless {@code --force} is given. Nothing is written until the member has accepted the host.
+ *
+ * @param keepalivedConf the path at which to look for a keepalived.conf, which must be imported before joining
+ */
 record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     private static final int MAX_TOKEN_BYTES = 4096;
 
@@ -78,23 +86,25 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT);
         boolean force = parsed.hasMatchedOption("--force");
         try {
-            InetSocketAddress address = address(parsed.matchedPositionalValue(0, ""));
-            boolean keeps = !force && ConfigDraft.hasSettings(file);
+            InetSocketAddress address = parseAddress(parsed.matchedPositionalValue(0, ""));
+            boolean keepSettings = !force && ConfigDraft.hasSettings(file);
             if (file.toString().equals("-")) {
                 throw new IllegalArgumentException("--output needs a file, because the token goes beside it");
             }
-            if (keeps && (parsed.hasMatchedOption("--priority") || parsed.hasMatchedOption("--interface"))) {
+            if (keepSettings && (parsed.hasMatchedOption("--priority") || parsed.hasMatchedOption("--interface"))) {
                 throw new IllegalArgumentException(
                         file + " has an interface and a priority already; edit it, or add --force");
             }
-            if (keeps ? ConfigLoader.isKeepalived(file) : !force && Files.exists(keepalivedConf)) {
+            boolean needsImport =
+                    keepSettings ? ConfigLoader.isKeepalived(file) : !force && Files.exists(keepalivedConf);
+            if (needsImport) {
                 return output.failed(
                         "this host has a keepalived.conf; take it over with holdfast init, then join. --force ignores it");
             }
-            ClusterSecret secret = token(parsed);
+            ClusterSecret secret = readToken(parsed);
             LogSetup.silence(PeerChannel.class.getPackage());
             try (JoinClient client = new JoinClient(address, secret)) {
-                join(parsed, client, secret, file, keeps);
+                join(parsed, client, secret, file, keepSettings);
             }
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
@@ -114,7 +124,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         return ServiceStart.onThisHost(output).offer(file, !parsed.hasMatchedOption("--token-file"));
     }
 
-    private void join(ParseResult parsed, JoinClient client, ClusterSecret secret, Path file, boolean keeps)
+    private void join(ParseResult parsed, JoinClient client, ClusterSecret secret, Path file, boolean keepSettings)
             throws InitRefusedException, InterruptedException, ConfigException, IOException {
         PeerReply.Settings cluster = client.ask(new PeerRequest.Settings(), PeerReply.Settings.class);
         SharedSettings shared = SharedSettings.parse(String.join("\n", cluster.lines()));
@@ -123,38 +133,30 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (cluster.members().entry(client.member()).filter(plan::isHere).isPresent()) {
             throw new InitRefusedException(InitRefusal.ADDRESS_IS_HERE, "that is this host; name another one");
         }
-        HoldfastConfig before = keeps ? ConfigLoader.loadForCheck(file).config() : shared.load();
-        if (keeps) {
-            JoinPlan.requireSameRouter(before, shared.load());
+        HoldfastConfig baseConfig =
+                keepSettings ? ConfigLoader.loadForCheck(file).config() : shared.load();
+        if (keepSettings) {
+            JoinPlan.requireSameRouter(baseConfig, shared.load());
         }
-        String wanted = parsed.matchedOptionValue("--node", before.node());
-        String name = plan.name(wanted, parsed.hasMatchedOption("--node"));
-        String text = keeps
-                ? Files.readString(file)
-                : "# Holdfast: the settings of " + client.member()
-                        + ", for this host. After a change: sudo holdfast reload\n"
-                        + plan.settings(
-                                        accepted(parsed, shared, client.member()),
-                                        name,
-                                        option(parsed, "--interface"),
-                                        option(parsed, "--priority"))
-                                .text();
+        String requestedName = parsed.matchedOptionValue("--node", baseConfig.node());
+        String name = plan.name(requestedName, parsed.hasMatchedOption("--node"));
+        String text = keepSettings ? Files.readString(file) : copySettings(parsed, plan, shared, client.member(), name);
         boolean signed = cluster.members().signing() == MemberList.Signing.REQUIRED;
         try (ConfigDraft draft = new ConfigDraft(file, text)) {
-            if (!name.equals(before.node())) {
+            if (!name.equals(baseConfig.node())) {
                 draft.set("node", name);
             }
-            if (!before.peers().secrets().contains(secret)) {
+            if (!baseConfig.peers().secrets().contains(secret)) {
                 draft.setSecret(secret);
             }
             draft.set("peers.seeds", plan.seeds(name));
-            if (before.peers().signAdverts() != HoldfastConfig.SignAdverts.NEVER) {
+            if (baseConfig.peers().signAdverts() != HoldfastConfig.SignAdverts.NEVER) {
                 draft.set("peers.sign-adverts", signed ? "always" : "auto");
             }
             LoadedConfig checked = draft.check();
             output.warnings(ConfigDraft.warnings(checked));
             Member.Details details = ClusterAdverts.describe(checked.config(), host.cards(), List.of(), signed);
-            if (details.addresses().isEmpty() && !keeps) {
+            if (details.addresses().isEmpty() && !keepSettings) {
                 throw new InitRefusedException(
                         InitRefusal.NO_LINK,
                         "this host has no address on the cluster's interface; name the right one: --interface NAME");
@@ -163,27 +165,49 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             draft.commit();
             output.out()
                     .println("Joined as " + name + ", with the priority " + details.priority() + ". "
-                            + (keeps ? "Kept the settings in " : "Wrote ") + file + ".");
+                            + (keepSettings ? "Kept the settings in " : "Wrote ") + file + ".");
         }
-        if (!name.equals(wanted)) {
+        printFollowUps(name, requestedName, baseConfig, shared, cluster.members());
+    }
+
+    /** Returns the text of a new configuration: the settings of {@code member}, adapted to this host. */
+    private String copySettings(ParseResult parsed, JoinPlan plan, SharedSettings shared, String member, String name)
+            throws ConfigException {
+        SharedSettings adapted = plan.settings(
+                confirmCommands(parsed, shared, member),
+                name,
+                option(parsed, "--interface"),
+                option(parsed, "--priority"));
+        return "# Holdfast: the settings of " + member + ", for this host. After a change: sudo holdfast reload\n"
+                + adapted.text();
+    }
+
+    /** Prints what the operator may still have to do after a successful join. */
+    private void printFollowUps(
+            String name, String requestedName, HoldfastConfig baseConfig, SharedSettings shared, MemberList members)
+            throws ConfigException {
+        if (!name.equals(requestedName)) {
             output.err()
-                    .println("warning: a host at another address is called " + wanted
-                            + " too. If this one replaces it, join again with --node " + wanted);
+                    .println("warning: a host at another address is called " + requestedName
+                            + " too. If this one replaces it, join again with --node " + requestedName);
         }
-        if (!before.alerts().isOn()
-                && cluster.members().setting(SettingKey.ALERTS).isEmpty()
+        if (!baseConfig.alerts().isOn()
+                && members.setting(SettingKey.ALERTS).isEmpty()
                 && shared.load().alerts().isOn()) {
             output.err()
                     .println(
                             "warning: this host sends no messages; to give all hosts a URL: sudo holdfast set alerts URL");
         }
-        if (!signed) {
+        if (members.signing() != MemberList.Signing.REQUIRED) {
             output.out().println("The adverts are not signed yet. When the last host has joined: sudo holdfast sign");
         }
     }
 
-    /** Any host with the token may have answered, so its commands are copied only with the operator's consent. */
-    private SharedSettings accepted(ParseResult parsed, SharedSettings shared, String member) {
+    /**
+     * Removes scripts and hooks from the settings unless the operator accepts them. They would run as root, and any
+     * host that has the token could have sent them.
+     */
+    private SharedSettings confirmCommands(ParseResult parsed, SharedSettings shared, String member) {
         if (shared.commands().isEmpty()) {
             return shared;
         }
@@ -205,7 +229,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         return Optional.ofNullable(parsed.matchedOptionValue(name, null));
     }
 
-    private static InetSocketAddress address(String text) throws InitRefusedException {
+    private static InetSocketAddress parseAddress(String text) throws InitRefusedException {
         Matcher withPort = Pattern.compile("(\\[.+]|[^:]+):(\\d{1,5})").matcher(text);
         InetSocketAddress address = withPort.matches()
                 ? new InetSocketAddress(withPort.group(1), Integer.parseInt(withPort.group(2)))
@@ -216,19 +240,19 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         return address;
     }
 
-    private ClusterSecret token(ParseResult parsed) throws InitRefusedException {
-        Path from = parsed.matchedOptionValue("--token-file", null);
+    private ClusterSecret readToken(ParseResult parsed) throws InitRefusedException {
+        Path tokenFile = parsed.matchedOptionValue("--token-file", null);
         String text;
-        if (from == null) {
+        if (tokenFile == null) {
             text = output.terminal()
                     .askSecret("The token (sudo holdfast token prints it on the other host): ")
                     .orElseThrow(() -> new IllegalArgumentException(
                             "the token is missing: --token-file FILE, or - for standard input"));
         } else {
-            try (InputStream in = from.toString().equals("-") ? System.in : Files.newInputStream(from)) {
+            try (InputStream in = tokenFile.toString().equals("-") ? System.in : Files.newInputStream(tokenFile)) {
                 text = new String(in.readNBytes(MAX_TOKEN_BYTES), StandardCharsets.UTF_8);
             } catch (IOException e) {
-                // Without the name: it may be the token itself.
+                // The message omits the file name, in case the user passed the token itself by mistake.
                 throw new InitRefusedException(InitRefusal.WRONG_TOKEN, "the file of --token-file can't be read");
             }
         }

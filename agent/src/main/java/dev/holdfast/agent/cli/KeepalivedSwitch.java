@@ -3,17 +3,24 @@ package dev.holdfast.agent.cli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Replaces keepalived's service with Holdfast's, now and at each boot. */
+/**
+ * Stops and disables keepalived's systemd service, and enables and starts Holdfast's. {@link InitCommand} offers
+ * this switch after it has imported a keepalived.conf.
+ */
 record KeepalivedSwitch(Output output, Systemctl systemctl) {
-    /** The same by hand. */
+    /** The shell command with which an operator can make the same switch. */
     static final String COMMAND = "sudo systemctl disable --now keepalived && sudo systemctl enable --now holdfast";
 
-    /** Runs systemctl. */
+    /** Longer than systemd's default stop and start timeouts together, so that those expire first. */
+    private static final Duration SYSTEMCTL_TIMEOUT = Duration.ofMinutes(4);
+
+    /** Runs {@code systemctl}. Tests substitute a fake. */
     interface Systemctl {
+        /** Runs {@code systemctl} with the space-separated arguments and returns whether it exited with 0. */
         boolean succeeds(String arguments) throws InterruptedException;
     }
 
@@ -21,22 +28,22 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
         return new KeepalivedSwitch(output, KeepalivedSwitch::runSystemctl);
     }
 
-    /** Whether both programs are services of systemd here. */
+    /** Returns whether both programs are installed as systemd services. */
     boolean isPossible() throws InterruptedException {
         return systemctl.succeeds("cat holdfast") && systemctl.succeeds("cat keepalived");
     }
 
-    /** Switches. If a step fails, keepalived is put back as it was. */
+    /** Performs the switch. If a step fails, keepalived's previous state is restored. */
     ExitCode run() throws InterruptedException {
         boolean wasEnabled = systemctl.succeeds("is-enabled keepalived");
         boolean wasActive = systemctl.succeeds("is-active keepalived");
         for (String step : List.of("disable --now keepalived", "enable holdfast", "restart holdfast")) {
             if (!systemctl.succeeds(step)) {
-                boolean undone = systemctl.succeeds("disable --now holdfast");
-                undone &= !wasEnabled || systemctl.succeeds("enable keepalived");
-                undone &= !wasActive || systemctl.succeeds("start keepalived");
+                boolean rolledBack = systemctl.succeeds("disable --now holdfast");
+                rolledBack &= !wasEnabled || systemctl.succeeds("enable keepalived");
+                rolledBack &= !wasActive || systemctl.succeeds("start keepalived");
                 return output.failed("systemctl " + step + " failed, "
-                        + (undone ? "so keepalived is back as it was" : "and so did going back to keepalived")
+                        + (rolledBack ? "so keepalived is back as it was" : "and so did going back to keepalived")
                         + "; see: systemctl status holdfast keepalived");
             }
         }
@@ -55,8 +62,7 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .start();
             try {
-                // systemd's own limits for a stop and a start come first.
-                return process.waitFor(4, TimeUnit.MINUTES) && process.exitValue() == 0;
+                return process.waitFor(SYSTEMCTL_TIMEOUT) && process.exitValue() == 0;
             } finally {
                 process.destroy();
             }

@@ -7,18 +7,24 @@ import dev.holdfast.agent.control.ControlServer;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast maintenance on} and {@code off}. */
+/**
+ * Implements {@code holdfast maintenance on} and {@code off}. A host in maintenance holds no virtual address and
+ * raises no alerts.
+ *
+ * @param on true for the command that starts maintenance, false for the one that ends it
+ */
 record MaintenanceCommand(Output output, boolean on) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        CommandSpec spec = on
-                ? CommonOptions.command(
-                                "on",
-                                "Hands this host's addresses over and silences alarms about it, also across reboots. Its containers keep running.")
-                        .addOption(CommonOptions.flag(
-                                "--force", "gives the addresses up even if no other host takes them"))
-                : CommonOptions.command("off", "Lets this host hold addresses again.");
-        return spec.addOption(CommonOptions.runDir());
+        if (!on) {
+            return CommonOptions.command("off", "Lets this host hold addresses again.")
+                    .addOption(CommonOptions.runDir());
+        }
+        return CommonOptions.command(
+                        "on",
+                        "Hands this host's addresses over and silences alarms about it, also across reboots. Its containers keep running.")
+                .addOption(CommonOptions.flag("--force", "gives the addresses up even if no other host takes them"))
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
@@ -28,11 +34,10 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
                         "maintenance",
                         new Maintenance.Request(on, parsed.hasMatchedOption("--force")),
                         ControlServer.Empty.class);
-        output.out()
-                .println(
-                        on
-                                ? "This host is in maintenance and holds no address. To end that: sudo holdfast maintenance off"
-                                : "This host is back in service.");
+        String message = on
+                ? "This host is in maintenance and holds no address. To end that: sudo holdfast maintenance off"
+                : "This host is back in service.";
+        output.out().println(message);
         return ExitCode.DONE;
     }
 }

@@ -10,14 +10,17 @@ import java.io.PrintWriter;
 import java.util.List;
 
 /**
- * Where commands write.
+ * The output streams and terminal of a {@link Subcommand}, with helpers for the common message formats.
  *
- * @param out for results
- * @param err for errors
- * @param terminal the user's terminal
+ * @param out standard output, for results
+ * @param err standard error, for warnings, errors and progress
+ * @param terminal the user's terminal, for prompts and colours
  */
 record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
-    /** Only this class writes escape sequences. */
+    /**
+     * Returns standard output behind a filter that replaces control characters, so that text from other hosts cannot
+     * inject terminal escape sequences.
+     */
     @Override
     public PrintWriter out() {
         return Printable.writer(out);

@@ -10,9 +10,13 @@ import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast reload}. The agent reads the file, because only it has its credentials and environment. */
+/**
+ * Implements {@code holdfast reload}, which makes the running agent re-read its configuration and prints the
+ * result. The agent reads the file itself, because only its process has the systemd credentials and environment
+ * variables that the file may refer to.
+ */
 record ReloadCommand(Output output) implements Subcommand {
-    /** Less than the 90 s that systemd gives a reload. */
+    /** Expires before systemd's own 90 s timeout for a reload. */
     private static final Duration TIMEOUT = Duration.ofSeconds(80);
 
     @Override
@@ -35,19 +39,20 @@ record ReloadCommand(Output output) implements Subcommand {
         return ExitCode.DONE;
     }
 
-    /** {@return the file of the agent that runs here; empty if none answers} */
+    /** Returns the configuration file of the running agent, or empty if no agent responds. */
     static Optional<Path> runningFile(ParseResult parsed) {
         try {
-            return Optional.of(Path.of(new ControlClient(CommonOptions.runDir(parsed))
-                    .ask("status", HostReport.class)
-                    .config()
-                    .file()));
+            HostReport status = new ControlClient(CommonOptions.runDir(parsed)).ask("status", HostReport.class);
+            return Optional.of(Path.of(status.config().file()));
         } catch (ControlException e) {
             return Optional.empty();
         }
     }
 
-    /** {@return whether an agent runs here with this file} It may have been given a relative path. */
+    /**
+     * Returns whether an agent is running with this configuration file. The paths are compared by suffix, because
+     * the agent may have been started with a relative path.
+     */
     static boolean isRunning(ParseResult parsed, Path file) {
         return runningFile(parsed)
                 .map(Path::normalize)

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast run}. */
+/** Implements {@code holdfast run}, which runs the agent in the foreground until a signal stops it. */
 record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
     private static final Path DEFAULT_STATE_DIR = Path.of("/var/lib/holdfast");
 

@@ -3,21 +3,26 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.control.ControlClient;
 import java.nio.file.Path;
 
-/** The last step of {@code init} and {@code join}: offers to start the service, or says how to. */
+/** Offers to enable and start Holdfast's systemd service, as the last step of {@code init} and {@code join}. */
 record ServiceStart(Output output, KeepalivedSwitch.Systemctl systemctl) {
     static ServiceStart onThisHost(Output output) {
         return new ServiceStart(output, KeepalivedSwitch::runSystemctl);
     }
 
-    /** Asks only if the service would read this file. */
-    ExitCode offer(Path file, boolean mayAsk) throws InterruptedException {
+    /**
+     * Starts the service if the user agrees, and otherwise prints the command that starts it.
+     *
+     * @param file the configuration that was just written; the offer is made only if the service reads this file
+     * @param promptAllowed false if the command's options rule out prompts
+     */
+    ExitCode offer(Path file, boolean promptAllowed) throws InterruptedException {
         output.err().flush();
         output.out().flush();
-        boolean possible = mayAsk
+        boolean canOffer = promptAllowed
                 && output.terminal().isPresent()
                 && file.equals(ConfigFileOptions.DEFAULT)
                 && systemctl.succeeds("cat holdfast");
-        if (!possible || !output.terminal().confirms("Start Holdfast now, and at each boot?", true)) {
+        if (!canOffer || !output.terminal().confirms("Start Holdfast now, and at each boot?", true)) {
             output.out().println("To start Holdfast: " + ControlClient.START_COMMAND);
             return ExitCode.DONE;
         }

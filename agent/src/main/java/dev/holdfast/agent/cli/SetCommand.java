@@ -15,7 +15,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast set}: changes a setting on all hosts. */
+/**
+ * Implements {@code holdfast set}, which changes a cluster-wide setting (see {@link SettingKey}). The local
+ * agent replicates the value. The command then lists the hosts that are unreachable or that override the value
+ * in their own file.
+ */
 record SetCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
@@ -35,7 +39,7 @@ record SetCommand(Output output) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ControlException {
         SettingKey key = key(parsed);
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed));
-        agent.ask("set", new ClusterSettings.Request(key, value(parsed)), ControlServer.Empty.class);
+        agent.ask("set", new ClusterSettings.Request(key, readValue(parsed)), ControlServer.Empty.class);
         output.out().println("Set " + key.label() + " for all hosts.");
         for (ClusterReport.Agent host :
                 agent.ask("status-all", ClusterReport.class).agents()) {
@@ -51,7 +55,7 @@ record SetCommand(Output output) implements Subcommand {
         return ExitCode.DONE;
     }
 
-    /** {@return the first argument} The name that a setting has in the file works too. */
+    /** Parses the first argument, which is either a setting's short name or the end of its configuration path. */
     static SettingKey key(ParseResult parsed) {
         String name = parsed.matchedPositionalValue(0, "");
         return Stream.of(SettingKey.values())
@@ -62,13 +66,15 @@ record SetCommand(Output output) implements Subcommand {
                         "the key must be policy, witnesses or alerts; all else is set in each host's file"));
     }
 
-    private static String value(ParseResult parsed) throws ControlException {
+    /** Returns the second argument, or the content of standard input if that argument is {@code -}. */
+    private static String readValue(ParseResult parsed) throws ControlException {
         String value = parsed.matchedPositionalValue(1, "");
+        if (!value.equals("-")) {
+            return value.strip();
+        }
         try {
-            return (value.equals("-")
-                            ? new String(System.in.readNBytes(2 * EffectiveSettings.MAX_LENGTH), StandardCharsets.UTF_8)
-                            : value)
-                    .strip();
+            byte[] input = System.in.readNBytes(2 * EffectiveSettings.MAX_LENGTH);
+            return new String(input, StandardCharsets.UTF_8).strip();
         } catch (IOException e) {
             throw new ControlException("standard input can't be read: " + e.getMessage());
         }

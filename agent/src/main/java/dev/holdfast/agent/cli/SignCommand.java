@@ -10,7 +10,13 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast sign}. A BACKUP is silent, so only the operator knows that the last keepalived is gone. */
+/**
+ * Implements {@code holdfast sign}, which makes all hosts sign their VRRP adverts and reject unsigned ones. This
+ * is the last step of a migration from keepalived.
+ *
+ * <p>The step cannot be automatic: a BACKUP router sends no adverts, so only the operator knows whether a
+ * keepalived is still running somewhere.
+ */
 record SignCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
@@ -33,11 +39,7 @@ record SignCommand(Output output) implements Subcommand {
                     .println("Joined: " + members
                             + ". Any other host would no longer hear them, and take the address too.");
             output.out().flush();
-            if (!output.terminal()
-                    .ask("Are these all hosts? [no]: ")
-                    .orElse("")
-                    .strip()
-                    .matches("(?i)y(es)?")) {
+            if (!output.terminal().confirms("Are these all hosts?", false)) {
                 return output.failed("nothing was changed; if these are all hosts: sudo holdfast sign --yes");
             }
         }

@@ -20,9 +20,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast status}, and {@code holdfast} alone. */
+/**
+ * Implements {@code holdfast status}, the default command, which prints an overview of the cluster or the
+ * details of one host.
+ */
 record StatusCommand(Output output) implements Subcommand {
-    private static final Duration REDRAW = Duration.ofSeconds(1);
+    private static final Duration CLUSTER_STATUS_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
     private static final String THIS_HOST = "localhost";
 
     @Override
@@ -44,13 +48,13 @@ record StatusCommand(Output output) implements Subcommand {
         if (parsed.hasMatchedOption("--watch")) {
             return watch(parsed);
         }
-        View view = view(parsed);
+        View view = fetchView(parsed);
         if (parsed.hasMatchedOption("--json")) {
             output.json(view.report());
         } else {
             output.text(view.text().get());
         }
-        boolean hasError = view.problems().stream().anyMatch(found -> found.severity() == Code.Severity.ERROR);
+        boolean hasError = view.problems().stream().anyMatch(finding -> finding.severity() == Code.Severity.ERROR);
         return hasError && parsed.hasMatchedOption("--check") ? ExitCode.FAILED : ExitCode.DONE;
     }
 
@@ -65,7 +69,7 @@ record StatusCommand(Output output) implements Subcommand {
         do {
             String text;
             try {
-                text = view(parsed).text().get();
+                text = fetchView(parsed).text().get();
             } catch (ControlException e) {
                 // The agent may be restarting.
                 text = "holdfast: " + e.getMessage() + "\n";
@@ -73,46 +77,60 @@ record StatusCommand(Output output) implements Subcommand {
             output.clearScreen();
             output.text(text);
             output.out().flush();
-        } while (output.terminal().pause(REDRAW));
+        } while (output.terminal().pause(REFRESH_INTERVAL));
         return ExitCode.DONE;
     }
 
-    /** One report, so that the exit status fits what is printed. */
+    /**
+     * A host's or the cluster's status in the forms that the command needs. All come from one request, so the exit
+     * code always matches the output.
+     *
+     * @param report the value to print for {@code --json}
+     * @param problems the findings that {@code --check} evaluates
+     * @param text renders the report as text
+     */
     private record View(Record report, List<Finding> problems, Supplier<String> text) {}
 
-    private static View view(ParseResult parsed) throws ControlException {
-        Clock clock = Clock.system(ZoneId.systemDefault());
-        boolean noHost = !parsed.hasMatchedPositional(0);
-        boolean allHosts = parsed.hasMatchedOption("--json")
-                ? parsed.hasMatchedOption("--all") || (noHost && parsed.hasMatchedOption("--check"))
-                : noHost;
-        if (allHosts) {
-            ClusterReport all = clusterStatus(parsed);
-            return new View(all, all.problems(), () -> ClusterStatusText.of(all, clock));
+    /** Text output shows the whole cluster by default. JSON shows only this host, like {@code /api/v1/status}. */
+    private static boolean showsAllHosts(ParseResult parsed) {
+        boolean hostGiven = parsed.hasMatchedPositional(0);
+        if (!parsed.hasMatchedOption("--json")) {
+            return !hostGiven;
         }
-        HostReport one = hostStatus(parsed, parsed.matchedPositionalValue(0, THIS_HOST));
-        return new View(one, one.problems(), () -> HostStatusText.of(one, clock));
+        return parsed.hasMatchedOption("--all") || (!hostGiven && parsed.hasMatchedOption("--check"));
     }
 
-    private static ClusterReport clusterStatus(ParseResult parsed) throws ControlException {
-        return new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(10))
+    private static View fetchView(ParseResult parsed) throws ControlException {
+        Clock clock = Clock.system(ZoneId.systemDefault());
+        if (showsAllHosts(parsed)) {
+            ClusterReport cluster = fetchClusterStatus(parsed);
+            return new View(cluster, cluster.problems(), () -> ClusterStatusText.of(cluster, clock));
+        }
+        HostReport host = fetchHostStatus(parsed, parsed.matchedPositionalValue(0, THIS_HOST));
+        return new View(host, host.problems(), () -> HostStatusText.of(host, clock));
+    }
+
+    private static ClusterReport fetchClusterStatus(ParseResult parsed) throws ControlException {
+        return new ControlClient(CommonOptions.runDir(parsed), CLUSTER_STATUS_TIMEOUT)
                 .ask("status-all", ClusterReport.class);
     }
 
-    private static HostReport hostStatus(ParseResult parsed, String host) throws ControlException {
+    private static HostReport fetchHostStatus(ParseResult parsed, String host) throws ControlException {
         Path runDir = CommonOptions.runDir(parsed);
         return host.equals(THIS_HOST)
                 ? new ControlClient(runDir).ask("status", HostReport.class)
-                : statusOf(clusterStatus(parsed), host);
+                : statusOf(fetchClusterStatus(parsed), host);
     }
 
-    private static HostReport statusOf(ClusterReport all, String host) throws ControlException {
-        ClusterReport.Agent agent = all.agents().stream()
-                .filter(one ->
-                        one.name().equalsIgnoreCase(host) || one.addresses().contains(host))
+    private static HostReport statusOf(ClusterReport cluster, String host) throws ControlException {
+        ClusterReport.Agent agent = cluster.agents().stream()
+                .filter(candidate -> candidate.name().equalsIgnoreCase(host)
+                        || candidate.addresses().contains(host))
                 .findFirst()
                 .orElseThrow(() -> new ControlException("no host " + host + " is known here. Known hosts: "
-                        + all.agents().stream().map(ClusterReport.Agent::name).collect(Collectors.joining(", "))));
+                        + cluster.agents().stream()
+                                .map(ClusterReport.Agent::name)
+                                .collect(Collectors.joining(", "))));
         return Optional.ofNullable(agent.status())
                 .orElseThrow(() -> new ControlException(host + " does not answer: " + agent.error()));
     }

@@ -5,9 +5,11 @@ import dev.holdfast.config.report.ConfigException;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** One command: what its command line looks like, and what it does. */
+/**
+ * A subcommand of {@code holdfast}, such as {@code status}. {@link Cli} registers and runs the implementations.
+ */
 interface Subcommand {
-    /** Creates a new description of the command's name and options. */
+    /** Creates a new picocli model of the command's name and options. */
     CommandSpec spec();
 
     /**

@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The user's terminal, if there is one. */
+/** The interactive features that commands use: prompts, colours and periodic refresh. Tests supply fakes. */
 interface Terminal {
-    /** No terminal: no colours and no questions. */
+    /** The implementation for pipes and scripts: it has no colours, and every prompt returns the end of input. */
     Terminal NONE = new Terminal() {
         @Override
         public boolean isPresent() {
@@ -28,18 +28,18 @@ interface Terminal {
         }
 
         @Override
-        public boolean pause(Duration howLong) {
+        public boolean pause(Duration duration) {
             return false;
         }
     };
 
-    /** Whether input and output are a terminal. */
+    /** Returns whether standard input and output are connected to a terminal. */
     boolean isPresent();
 
-    /** Whether the output may be coloured. */
+    /** Returns whether the output may contain ANSI colours. */
     boolean hasColours();
 
-    /** Asks and waits for a line; empty at the end of the input. */
+    /** Prints the question and reads one line. Returns empty at the end of input. */
     Optional<String> ask(String question);
 
     /** Like {@link #ask}, but does not show what is typed. */
@@ -48,16 +48,17 @@ interface Terminal {
     }
 
     /** Asks a question with the answer yes or no. Without a terminal, and at the end of the input, the answer is no. */
-    default boolean confirms(String question, boolean byDefault) {
-        return ask(question + (byDefault ? " [yes]: " : " [no]: "))
-                .filter(answer -> answer.isBlank() ? byDefault : answer.strip().matches("(?i)y(es)?"))
+    default boolean confirms(String question, boolean defaultAnswer) {
+        return ask(question + (defaultAnswer ? " [yes]: " : " [no]: "))
+                .filter(answer ->
+                        answer.isBlank() ? defaultAnswer : answer.strip().matches("(?i)y(es)?"))
                 .isPresent();
     }
 
-    /** Waits; false means to stop. */
-    boolean pause(Duration howLong);
+    /** Sleeps between two refreshes. Returns false if the caller should stop, for example after an interrupt. */
+    boolean pause(Duration duration);
 
-    /** The terminal of this process. */
+    /** Returns the terminal of this process, or {@link #NONE} if it has none. */
     static Terminal ofThisProcess(Map<String, String> environment) {
         // Some JDK releases return a console even without a terminal.
         Optional<Console> terminal = Optional.ofNullable(System.console()).filter(Console::isTerminal);
@@ -90,9 +91,9 @@ interface Terminal {
             }
 
             @Override
-            public boolean pause(Duration howLong) {
+            public boolean pause(Duration duration) {
                 try {
-                    Thread.sleep(howLong);
+                    Thread.sleep(duration);
                     return true;
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
@@ -102,10 +103,12 @@ interface Terminal {
         };
     }
 
-    /** Colours the state names in a finished text, so that the columns stay aligned. */
+    /**
+     * Adds ANSI colours to state names. This happens after layout, so escape sequences do not affect column widths.
+     */
     final class Colours {
-        private static final Pattern GOOD = Pattern.compile("(?<=\\s)(MASTER|HAS_LEADER|UP)(?=[\\s,]|$)");
-        private static final Pattern BAD = Pattern.compile(
+        private static final Pattern HEALTHY_STATE = Pattern.compile("(?<=\\s)(MASTER|HAS_LEADER|UP)(?=[\\s,]|$)");
+        private static final Pattern FAULTY_STATE = Pattern.compile(
                 "(?<=\\s)(FAULT|DOWN|NO_LEADER|DOCKER_DOWN|BROKEN|LOCKED|nobody|not responding)(?=[\\s,:]|$)");
         private static final String RED = "\u001b[31m";
         private static final String GREEN = "\u001b[32m";
@@ -115,18 +118,19 @@ interface Terminal {
         private Colours() {}
 
         static String paint(String text) {
-            return text.lines().map(Colours::line).collect(Collectors.joining("\n", "", "\n"));
+            return text.lines().map(Colours::paintLine).collect(Collectors.joining("\n", "", "\n"));
         }
 
-        private static String line(String line) {
+        private static String paintLine(String line) {
+            // In this table header, MASTER is a column title and not a state.
             if (line.startsWith("INSTANCE ")) {
                 return line;
             }
             if (line.startsWith("error: ") || line.startsWith("warning: ")) {
                 return BOLD_RED + line + RESET;
             }
-            String bad = BAD.matcher(line).replaceAll(RED + "$1" + RESET);
-            return GOOD.matcher(bad).replaceAll(GREEN + "$1" + RESET);
+            String painted = FAULTY_STATE.matcher(line).replaceAll(RED + "$1" + RESET);
+            return HEALTHY_STATE.matcher(painted).replaceAll(GREEN + "$1" + RESET);
         }
     }
 }

@@ -12,7 +12,10 @@ import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast token}. Standard output gets the token alone, so that it can be piped into {@code join}. */
+/**
+ * Implements {@code holdfast token}, which prints the cluster's shared secret and creates one if the host has
+ * none. Only the token goes to standard output, so it can be piped into {@code holdfast join}.
+ */
 record TokenCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
@@ -49,9 +52,11 @@ record TokenCommand(Output output) implements Subcommand {
                     .println(
                             "This host had no token, so it has a new one. On each other host: sudo holdfast join THIS_HOST");
             output.out().println(secret.token());
-            return ReloadCommand.isRunning(parsed, file)
-                    ? new ReloadCommand(new Output(output.err(), output.err(), output.terminal())).run(parsed)
-                    : ExitCode.DONE;
+            if (!ReloadCommand.isRunning(parsed, file)) {
+                return ExitCode.DONE;
+            }
+            Output stderrOnly = new Output(output.err(), output.err(), output.terminal());
+            return new ReloadCommand(stderrOnly).run(parsed);
         } catch (ConfigException e) {
             return output.refused(e);
         } catch (IOException e) {

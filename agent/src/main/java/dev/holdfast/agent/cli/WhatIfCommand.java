@@ -9,8 +9,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast whatif}. */
+/**
+ * Implements {@code holdfast whatif}, which prints the agent's forecast of what would happen to the addresses,
+ * the Swarm and its services if the given hosts or networks failed.
+ */
 record WhatIfCommand(Output output) implements Subcommand {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Override
     public CommandSpec spec() {
@@ -30,7 +34,7 @@ record WhatIfCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         String[] lost = parsed.matchedOptionValue("--lose", new String[0]);
-        WhatIf forecast = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(30))
+        WhatIf forecast = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
                 .ask("whatif", new ControlCommands.Lose(String.join(",", lost)), WhatIf.class);
         if (parsed.hasMatchedOption("--json")) {
             output.json(forecast);

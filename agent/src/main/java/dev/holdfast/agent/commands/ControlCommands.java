@@ -36,21 +36,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** The commands of the control socket, and what the agent does for each. */
+/**
+ * Maps each command of the control socket to the agent component that executes it. The nested records are the
+ * requests and responses that the command line exchanges with the agent as JSON.
+ */
 public final class ControlCommands {
-    /** What {@code whatif} takes away, with commas between. */
+    /** The arguments of {@code whatif}: a comma-separated list of the hosts, networks or witnesses assumed to fail. */
     public record Lose(String lose) {}
 
-    /** The events of all hosts, oldest first, and what is still wrong. */
+    /** The result of {@code history}: the events of all hosts, oldest first, and the problems that are still open. */
     public record Past(List<Event> events, List<Finding> problems) {}
 
-    /** A virtual address for services. */
+    /** The arguments of {@code address-allow} and {@code address-remove}: a virtual IP address for services. */
     public record Address(String address) {}
 
     /** The arguments of {@code forget}. */
     public record Forget(String host) {}
 
-    /** The result of {@code reload}. With faults, nothing has changed. */
+    /** The result of {@code reload}. If there are faults, the agent has kept its previous configuration. */
     public record Reloaded(List<String> faults, List<String> warnings) {
         static Reloaded of(ReloadResult result) {
             return new Reloaded(
@@ -63,7 +66,7 @@ public final class ControlCommands {
 
     private ControlCommands() {}
 
-    /** {@return the handlers by command name} */
+    /** Returns the handlers of all commands, by command name. */
     public static Map<String, ControlServer.Handler> handlers(
             StatusViews views,
             Supplier<HoldfastConfig> config,
@@ -78,14 +81,14 @@ public final class ControlCommands {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
         commands.putAll(new DroppedHandler(swarm::healer).handlers());
-        commands.put("status", _ -> required(views.own()));
+        commands.put("status", _ -> requireStatus(views.own()));
         commands.put(
                 "history",
                 _ -> new Past(
                         views.history(),
                         views.all().map(ClusterReport::problems).orElse(List.of())));
-        commands.put("status-all", _ -> required(views.all()));
-        commands.put("probe", _ -> probes.measure(required(views.all()), peers.peers()));
+        commands.put("status-all", _ -> requireStatus(views.all()));
+        commands.put("probe", _ -> probes.measure(requireStatus(views.all()), peers.peers()));
         commands.put(
                 "whatif",
                 Handler.of(Lose.class, request -> whatIf(request.lose(), views, config.get(), swarm, peers.peers())));
@@ -94,6 +97,24 @@ public final class ControlCommands {
                 Handler.of(
                         HandoverHandler.Request.class,
                         new HandoverHandler(engine::handOver, peers::announceHandOver)::handle));
+        commands.put("set", Handler.of(ClusterSettings.Request.class, request -> {
+            settings.set(request);
+            return new ControlServer.Empty();
+        }));
+        commands.put("get", _ -> settings.values());
+        commands.put("maintenance", Handler.of(Maintenance.Request.class, request -> {
+            maintenance.set(request);
+            return new ControlServer.Empty();
+        }));
+        commands.put("alerts-test", _ -> alerts.test(config.get().node()));
+        commands.put("reload", _ -> Reloaded.of(reload.get()));
+        commands.putAll(membershipHandlers(config, peers));
+        return commands;
+    }
+
+    /** Returns the handlers that change the member list, which the agents replicate. */
+    private static Map<String, Handler> membershipHandlers(Supplier<HoldfastConfig> config, PeerChannelWiring peers) {
+        Map<String, Handler> commands = new HashMap<>();
         commands.put("forget", Handler.of(Forget.class, request -> {
             peers.membership().forget(request.host(), config.get().vrrp().nodes());
             return new ControlServer.Empty();
@@ -115,21 +136,10 @@ public final class ControlCommands {
             peers.membership().disallow(InetAddress.ofLiteral(request.address()));
             return new ControlServer.Empty();
         }));
-        commands.put("set", Handler.of(ClusterSettings.Request.class, request -> {
-            settings.set(request);
-            return new ControlServer.Empty();
-        }));
-        commands.put("get", _ -> settings.values());
-        commands.put("maintenance", Handler.of(Maintenance.Request.class, request -> {
-            maintenance.set(request);
-            return new ControlServer.Empty();
-        }));
-        commands.put("alerts-test", _ -> alerts.test(config.get().node()));
-        commands.put("reload", _ -> Reloaded.of(reload.get()));
         return commands;
     }
 
-    private static <T> T required(Optional<T> status) throws ControlException {
+    private static <T> T requireStatus(Optional<T> status) throws ControlException {
         return status.orElseThrow(() -> new ControlException("the agent's event loop does not answer"));
     }
 
@@ -141,14 +151,15 @@ public final class ControlCommands {
                     "a forecast needs the other agents, and this one has no token; see: holdfast status");
         }
         Placements placements =
-                swarm.healer().flatMap(ControlCommands::placements).orElse(null);
-        ClusterReport all = required(views.all());
+                swarm.healer().flatMap(ControlCommands::fetchPlacements).orElse(null);
+        ClusterReport cluster = requireStatus(views.all());
+        String localAgent = cluster.agents().getFirst().name();
         try {
             return WhatIf.forecast(
                     List.of(lost.split(",", -1)),
-                    all,
+                    cluster,
                     placements,
-                    (agent, request) -> agent.equals(all.agents().getFirst().name())
+                    (agent, request) -> agent.equals(localAgent)
                             ? swarm.answer(agent, request)
                             : peers.ask(agent, request, FORECAST_TIMEOUT));
         } catch (IllegalArgumentException e) {
@@ -156,10 +167,12 @@ public final class ControlCommands {
         }
     }
 
-    private static Optional<Placements> placements(Reconciler loop) {
-        return loop.world().engine().is(SwarmState.HAS_LEADER)
-                        && loop.ask(new Question.Services()) instanceof ApiReply.Ok<Workload>(Workload workload)
-                ? loop.world().engine().withLeader().map(seen -> Placements.of(workload, seen.nodes()))
-                : Optional.empty();
+    /** Queries where the Swarm's services run. Returns empty if the Swarm has no leader or the query fails. */
+    private static Optional<Placements> fetchPlacements(Reconciler reconciler) {
+        if (reconciler.world().engine().is(SwarmState.HAS_LEADER)
+                && reconciler.ask(new Question.Services()) instanceof ApiReply.Ok<Workload>(Workload workload)) {
+            return reconciler.world().engine().withLeader().map(snapshot -> Placements.of(workload, snapshot.nodes()));
+        }
+        return Optional.empty();
     }
 }

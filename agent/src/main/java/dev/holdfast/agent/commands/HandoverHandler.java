@@ -13,33 +13,36 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The agent's side of {@code holdfast handover}: starts the hand-over, waits, and reports the result. */
+/**
+ * Handles the control command behind {@code holdfast handover}: makes the VRRP engine give up the MASTER role,
+ * waits for another host to take over, and describes the result.
+ */
 public final class HandoverHandler {
     private static final Logger LOG = LoggerFactory.getLogger(HandoverHandler.class);
 
-    /** An instance; empty for all that are MASTER. */
+    /** The name of the instance to hand over; empty for all instances that are MASTER. */
     public record Request(String instance) {}
 
-    /** What came of one instance. */
+    /** The result for one instance, with a description for the user. */
     public record Outcome(String instance, boolean handedOver, String text) {}
 
     private final Function<Optional<String>, CompletableFuture<List<HandOverResult>>> engine;
-    private final Runnable handedOver;
+    private final Runnable onHandedOver;
 
     /**
      * Creates the handler.
      *
      * @param engine hands over the named instance, or all MASTER instances if there is no name
-     * @param handedOver called when an address has gone to another host
+     * @param onHandedOver called when an address has gone to another host
      */
     public HandoverHandler(
-            Function<Optional<String>, CompletableFuture<List<HandOverResult>>> engine, Runnable handedOver) {
+            Function<Optional<String>, CompletableFuture<List<HandOverResult>>> engine, Runnable onHandedOver) {
         this.engine = engine;
-        this.handedOver = handedOver;
+        this.onHandedOver = onHandedOver;
     }
 
     /**
-     * Answers for each instance.
+     * Performs the hand-over and returns one outcome per instance. Blocks until all have finished.
      *
      * @throws ControlException if there is nothing to hand over
      */
@@ -48,26 +51,27 @@ public final class HandoverHandler {
         LOG.info(
                 "{}Handing over, as asked on the control socket",
                 instance.map(name -> "(" + name + ") ").orElse(""));
-        List<Outcome> answer = new ArrayList<>();
-        for (HandOverResult result : results(instance)) {
+        List<Outcome> outcomes = new ArrayList<>();
+        for (HandOverResult result : handOverAndWait(instance)) {
             boolean handedOver = result.outcome() == HandOverResult.Outcome.HANDED_OVER;
             if (handedOver) {
-                LOG.info(LogRateLimiter.ALWAYS, "({}) {}", result.instance(), text(result));
+                LOG.info(LogRateLimiter.ALWAYS, "({}) {}", result.instance(), describe(result));
             } else {
-                LOG.warn(LogRateLimiter.ALWAYS, "({}) {}", result.instance(), text(result));
+                LOG.warn(LogRateLimiter.ALWAYS, "({}) {}", result.instance(), describe(result));
             }
-            answer.add(new Outcome(result.instance(), handedOver, text(result)));
+            outcomes.add(new Outcome(result.instance(), handedOver, describe(result)));
         }
-        if (answer.stream().anyMatch(Outcome::handedOver)) {
-            handedOver.run();
+        if (outcomes.stream().anyMatch(Outcome::handedOver)) {
+            onHandedOver.run();
         }
-        if (answer.isEmpty()) {
+        if (outcomes.isEmpty()) {
             throw new ControlException("no instance is MASTER on this host: there is nothing to hand over");
         }
-        return answer;
+        return outcomes;
     }
 
-    private List<HandOverResult> results(Optional<String> instance) throws ControlException, InterruptedException {
+    private List<HandOverResult> handOverAndWait(Optional<String> instance)
+            throws ControlException, InterruptedException {
         try {
             return engine.apply(instance).get();
         } catch (ExecutionException e) {
@@ -78,7 +82,7 @@ public final class HandoverHandler {
         }
     }
 
-    private static String text(HandOverResult result) {
+    private static String describe(HandOverResult result) {
         String seconds = "%.2f s".formatted(result.took().toNanos() / 1e9);
         return switch (result.outcome()) {
             case HANDED_OVER ->

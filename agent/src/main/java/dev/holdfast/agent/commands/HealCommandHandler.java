@@ -21,23 +21,24 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** {@code holdfast heal …}, on the agent's side. */
+/** Handles the control commands behind {@code holdfast heal status} and {@code holdfast heal now}. */
 public final class HealCommandHandler {
 
     private static final int JOURNAL_LINES = 8;
     private static final Duration JOURNAL_TIMEOUT = Duration.ofSeconds(2);
 
     private final Supplier<Optional<Reconciler>> healer;
-    private final Supplier<Optional<AgentStatus.Healing>> healing;
-    private @Nullable FutureTask<List<HealReport.Line>> reading;
+    private final Supplier<Optional<AgentStatus.Healing>> healingStatus;
+    private @Nullable FutureTask<List<HealReport.Line>> journalRead;
 
-    /** Both are empty while the Swarm is not watched. */
-    public HealCommandHandler(Supplier<Optional<Reconciler>> healer, Supplier<Optional<AgentStatus.Healing>> healing) {
+    /** Creates the handler. Both suppliers return empty while the Swarm is not monitored. */
+    public HealCommandHandler(
+            Supplier<Optional<Reconciler>> healer, Supplier<Optional<AgentStatus.Healing>> healingStatus) {
         this.healer = healer;
-        this.healing = healing;
+        this.healingStatus = healingStatus;
     }
 
-    /** The handlers by command name. */
+    /** Returns the handlers by command name. */
     public Map<String, ControlServer.Handler> handlers() {
         return Map.of(
                 "heal", _ -> status(),
@@ -46,20 +47,23 @@ public final class HealCommandHandler {
     }
 
     private HealReport status() throws InterruptedException {
-        AgentStatus.Healing now = healing.get().orElse(null);
-        return now == null
+        AgentStatus.Healing status = healingStatus.get().orElse(null);
+        return status == null
                 ? new HealReport(null, null, List.of())
-                : new HealReport(SwarmReport.of(now), SwarmReport.Maintenance.of(now), journal());
+                : new HealReport(SwarmReport.of(status), SwarmReport.Maintenance.of(status), readJournalWithTimeout());
     }
 
-    /** A disk that hangs or fails must not hide the rest. It holds up one thread at most. */
-    private synchronized List<HealReport.Line> journal() throws InterruptedException {
-        if (reading == null || reading.isDone()) {
-            reading = new FutureTask<>(this::readJournal);
-            Thread.ofPlatform().daemon().name("journal-tail").start(reading);
+    /**
+     * Returns the last lines of the healing journal, or a placeholder if the disk fails or hangs, so that the rest
+     * of the status is still shown. A read in progress is reused, so a hung disk blocks at most one thread.
+     */
+    private synchronized List<HealReport.Line> readJournalWithTimeout() throws InterruptedException {
+        if (journalRead == null || journalRead.isDone()) {
+            journalRead = new FutureTask<>(this::readJournal);
+            Thread.ofPlatform().daemon().name("journal-tail").start(journalRead);
         }
         try {
-            return reading.get(JOURNAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            return journalRead.get(JOURNAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
             return List.of(
                     new HealReport.Line(Instant.now(), "journal", "", "", "", "", "", "", "", "it can't be read now"));

@@ -1,4 +1,6 @@
-/** What the running agent does for each command of the control socket. */
+/**
+ * The handlers that execute control socket commands in the running agent, and their request and response types.
+ */
 @NullMarked
 package dev.holdfast.agent.commands;
 

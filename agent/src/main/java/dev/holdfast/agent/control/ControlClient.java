@@ -16,29 +16,28 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
-/** Sends commands to the agent that uses a given run-dir. */
+/**
+ * Sends commands to a running agent's {@link ControlServer}, through a Unix socket in the agent's run directory.
+ * Every failure becomes a {@link ControlException} with a message for the user.
+ */
 public final class ControlClient {
-    /** How a person starts the agent here. The container images set the variable. */
+    /** The command to suggest for starting the agent. The container image sets {@code HOLDFAST_CONTAINER}. */
     public static final String START_COMMAND =
             System.getenv("HOLDFAST_CONTAINER") == null ? "sudo systemctl start holdfast" : "docker compose up -d";
 
-    private static final int MAX_ANSWER = 16 << 20;
-    private static final Path CONFIGURATION = Path.of("/etc/holdfast/holdfast.conf");
+    private static final int MAX_RESPONSE_BYTES = 16 << 20;
+    private static final Path DEFAULT_CONFIG_FILE = Path.of("/etc/holdfast/holdfast.conf");
     private static final String START_HINT = "Start it: " + START_COMMAND;
 
     private final Path runDir;
     private final Duration timeout;
 
-    /** A client of the agent with this run-dir; it waits five seconds for an answer. */
+    /** Creates a client with a timeout of five seconds. */
     public ControlClient(Path runDir) {
         this(runDir, Duration.ofSeconds(5));
     }
 
-    /**
-     * A client for commands that take longer.
-     *
-     * @param timeout how long to wait for an answer
-     */
+    /** Creates a client that waits up to {@code timeout} for each response. */
     public ControlClient(Path runDir, Duration timeout) {
         this.runDir = runDir;
         this.timeout = timeout;
@@ -47,23 +46,26 @@ public final class ControlClient {
     /**
      * Sends a command and waits for its result.
      *
-     * @throws ControlException if no agent answers, or it can't do what was asked
+     * @throws ControlException if no agent responds, or the command fails
      */
-    public <R> R ask(String command, Class<R> result) throws ControlException {
-        return ask(command, new ControlServer.Empty(), result);
+    public <R> R ask(String command, Class<R> resultType) throws ControlException {
+        return ask(command, new ControlServer.Empty(), resultType);
     }
 
-    /** The same for a command with arguments. */
-    public <R> R ask(String command, Record arguments, Class<R> result) throws ControlException {
+    /** Sends a command with arguments and waits for its result. */
+    public <R> R ask(String command, Record arguments, Class<R> resultType) throws ControlException {
         Path socket = socketFor(command);
         try {
-            return ControlCodec.result(exchange(socket, ControlCodec.request(command, arguments)), result);
+            return ControlCodec.result(exchange(socket, ControlCodec.request(command, arguments)), resultType);
         } catch (IOException e) {
             throw new ControlException("the program at " + socket + " is not a Holdfast agent of this version");
         }
     }
 
-    /** Prefers the control socket if this user may use it, because other users can't overload that one. */
+    /**
+     * Chooses the public status socket only if this user lacks access to the control socket, which other users
+     * cannot overload.
+     */
     private Path socketFor(String command) {
         Path controlSocket = RunDir.socket(runDir);
         return ControlServer.PUBLIC_COMMANDS.contains(command) && !Files.isWritable(controlSocket)
@@ -74,7 +76,7 @@ public final class ControlClient {
     private String exchange(Path socket, String request) throws ControlException {
         AtomicBoolean timedOut = new AtomicBoolean();
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-            Thread deadline = closeOnTimeout(channel, timedOut);
+            Thread timer = closeOnTimeout(channel, timedOut);
             try {
                 channel.connect(UnixDomainSocketAddress.of(socket));
                 ByteBuffer out = ByteBuffer.wrap(request.getBytes(StandardCharsets.UTF_8));
@@ -83,10 +85,10 @@ public final class ControlClient {
                 }
                 return readAll(channel);
             } finally {
-                deadline.interrupt();
+                timer.interrupt();
             }
         } catch (IOException e) {
-            throw new ControlException(explain(socket, e, timedOut.get()));
+            throw new ControlException(describeFailure(socket, e, timedOut.get()));
         } catch (IllegalArgumentException e) {
             throw new ControlException(socket + " is not the path of a socket: " + e.getMessage());
         }
@@ -99,7 +101,7 @@ public final class ControlClient {
                 timedOut.set(true);
                 channel.close();
             } catch (InterruptedException e) {
-                // Answered in time.
+                // The exchange finished before the timeout.
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -107,19 +109,19 @@ public final class ControlClient {
     }
 
     private static String readAll(SocketChannel channel) throws IOException {
-        byte[] answer = Channels.newInputStream(channel).readNBytes(MAX_ANSWER + 1);
-        if (answer.length > MAX_ANSWER) {
+        byte[] response = Channels.newInputStream(channel).readNBytes(MAX_RESPONSE_BYTES + 1);
+        if (response.length > MAX_RESPONSE_BYTES) {
             throw new IOException("the answer is too long");
         }
-        return new String(answer, StandardCharsets.UTF_8);
+        return new String(response, StandardCharsets.UTF_8);
     }
 
-    private String explain(Path socket, IOException e, boolean timedOut) {
+    private String describeFailure(Path socket, IOException e, boolean timedOut) {
         if (timedOut) {
             return "the agent at " + socket + " did not answer within " + timeout.toSeconds() + " s";
         }
         if (Files.notExists(socket)) {
-            return notRunning(runDir, CONFIGURATION);
+            return notRunning(runDir, DEFAULT_CONFIG_FILE);
         }
         if (e instanceof AccessDeniedException || !Files.isWritable(socket)) {
             return "only the agent's user may do this. Try it with sudo";
@@ -127,18 +129,18 @@ public final class ControlClient {
         return "the agent has stopped unexpectedly (" + socket + ": " + e.getMessage() + "). " + START_HINT;
     }
 
-    /** The message for a command that finds no running agent, with the next step. */
+    /** Returns the message, including the next step, for a command that finds no running agent. */
     static String notRunning(Path runDir, Path configuration) {
         if (!runDir.equals(RunDir.DEFAULT)) {
             return "no agent runs with --run-dir " + runDir;
         }
-        return isEmpty(configuration)
+        return isUnconfigured(configuration)
                 ? "Holdfast is not running on this host, and has no configuration yet. Write one: sudo holdfast init"
                 : "Holdfast is not running on this host. " + START_HINT;
     }
 
-    /** Whether the file is missing or has only comments. An unreadable file does not count as empty. */
-    private static boolean isEmpty(Path configuration) {
+    /** Returns whether the file is missing or has only comments. An unreadable file counts as configured. */
+    private static boolean isUnconfigured(Path configuration) {
         try (Stream<String> lines = Files.lines(configuration)) {
             return lines.allMatch(line -> line.isBlank() || line.strip().startsWith("#"));
         } catch (NoSuchFileException e) {

@@ -6,12 +6,16 @@ import dev.holdfast.agent.text.JsonCodec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
-/** The lines of the control socket. A request's arguments stand beside its {@code command}. */
+/**
+ * Encodes and decodes the one-line JSON messages between {@link ControlClient} and {@link ControlServer}. A
+ * request is a flat object that holds the command's name and its arguments:
+ * {@code {"command":"forget","host":"a"}}.
+ */
 final class ControlCodec {
 
-    record Done(boolean ok, Object result) {}
+    record Success(boolean ok, Object result) {}
 
-    record Refused(boolean ok, String error) {}
+    record Failure(boolean ok, String error) {}
 
     private ControlCodec() {}
 
@@ -27,7 +31,7 @@ final class ControlCodec {
         }
     }
 
-    static <Q> Q arguments(String request, Class<Q> type) throws ControlException {
+    static <T> T arguments(String request, Class<T> type) throws ControlException {
         try {
             return JsonCodec.read(request, type);
         } catch (IOException e) {
@@ -36,22 +40,28 @@ final class ControlCodec {
     }
 
     static byte[] answer(Object result) {
-        return line(new Done(true, result));
+        return encodeLine(new Success(true, result));
     }
 
     static byte[] refusal(String error) {
-        return line(new Refused(false, error));
+        return encodeLine(new Failure(false, error));
     }
 
-    private static byte[] line(Record answer) {
-        return (JsonCodec.write(answer) + "\n").getBytes(StandardCharsets.UTF_8);
+    private static byte[] encodeLine(Record response) {
+        return (JsonCodec.write(response) + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
+    /**
+     * Returns the result in a response.
+     *
+     * @throws ControlException if the response reports an error
+     * @throws IOException if the response is malformed
+     */
     static <R> R result(String line, Class<R> type) throws IOException, ControlException {
-        JsonNode answer = JsonCodec.parse(line);
-        if (!answer.path("ok").asBoolean()) {
-            throw new ControlException(answer.path("error").asText("the agent gave no answer"));
+        JsonNode response = JsonCodec.parse(line);
+        if (!response.path("ok").asBoolean()) {
+            throw new ControlException(response.path("error").asText("the agent gave no answer"));
         }
-        return JsonCodec.read(answer.path("result"), type);
+        return JsonCodec.read(response.path("result"), type);
     }
 }

@@ -1,6 +1,8 @@
 package dev.holdfast.agent.control;
 
-/** A control command that could not be carried out; the message is for the operator. */
+/**
+ * Thrown when a command to the running agent cannot be delivered or executed. The message is shown to the user.
+ */
 public final class ControlException extends Exception {
     private static final long serialVersionUID = 1L;
 

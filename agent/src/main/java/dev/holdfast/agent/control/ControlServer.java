@@ -24,13 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves two sockets. One accepts all commands, only from the agent's user. The other accepts {@link #PUBLIC_COMMANDS}
- * from all local users. A client sends one line of JSON, {@code {"command":"status"}}, and gets one line back:
- * {@code {"ok":true,"result":…}} or {@code {"ok":false,"error":"…"}}. The server disconnects a client that sends too
- * much, is too slow, or exceeds the connection limit. Other clients are not affected.
+ * The agent's local API for {@link ControlClient}, on two Unix sockets. The control socket accepts all commands,
+ * but only from the agent's user. The status socket accepts the read-only {@link #PUBLIC_COMMANDS} from all
+ * users.
+ *
+ * <p>A client sends one line of JSON, such as {@code {"command":"status"}}, and receives one line:
+ * {@code {"ok":true,"result":…}} or {@code {"ok":false,"error":"…"}}. The server disconnects a client that sends
+ * too much, is too slow, or exceeds the connection limit.
  */
 public final class ControlServer implements AutoCloseable {
-    /** Longest request, in bytes. */
+    /** The maximum length of a request, including the newline. */
     public static final int MAX_REQUEST = 4096;
 
     /** The commands whose results are also public over HTTP. */
@@ -38,36 +41,36 @@ public final class ControlServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlServer.class);
 
-    /** Carries out one command. */
+    /** Executes one command. Each call has its own virtual thread and may block. */
     @FunctionalInterface
     public interface Handler {
         /**
-         * Answers a request with a record.
+         * Executes the command and returns a result to be serialized as JSON.
          *
-         * @param request its line; {@link #of} reads it
-         * @throws ControlException if it can't be done; the message goes to the client
+         * @param request the raw JSON request; use {@link #of} to have it decoded
+         * @throws ControlException if the command fails; the message is sent to the client
          */
         Object handle(String request) throws ControlException, InterruptedException;
 
-        /** {@return the handler of a command with arguments} */
-        static <Q extends Record> Handler of(Class<Q> type, WithArguments<Q> command) {
+        /** Returns a handler that decodes the request as {@code type} and passes it to {@code command}. */
+        static <T extends Record> Handler of(Class<T> type, WithArguments<T> command) {
             return request -> command.handle(ControlCodec.arguments(request, type));
         }
     }
 
     /** A command whose arguments are a record. */
     @FunctionalInterface
-    public interface WithArguments<Q> {
-        Object handle(Q arguments) throws ControlException, InterruptedException;
+    public interface WithArguments<T> {
+        Object handle(T arguments) throws ControlException, InterruptedException;
     }
 
     /** The arguments or the result of a command that has none. */
     public record Empty() {}
 
-    /** Builds the encoded answer to a request. */
+    /** Produces the encoded response to a request. */
     @FunctionalInterface
-    private interface Answerer {
-        byte[] answer(String request) throws ControlException, InterruptedException;
+    private interface Responder {
+        byte[] respond(String request) throws ControlException, InterruptedException;
     }
 
     private final Map<Path, Listener> listeners = new HashMap<>();
@@ -80,7 +83,7 @@ public final class ControlServer implements AutoCloseable {
     /**
      * Opens the sockets in the locked run-dir, replacing any that a killed agent left.
      *
-     * @param handlers by command
+     * @param handlers the handlers by command name
      * @throws IOException with a message for the operator
      */
     public static ControlServer open(RunDir runDir, Map<String, Handler> handlers) throws IOException {
@@ -88,50 +91,51 @@ public final class ControlServer implements AutoCloseable {
     }
 
     static ControlServer open(RunDir runDir, Map<String, Handler> handlers, Duration clientTimeout) throws IOException {
-        ControlServer control = new ControlServer(clientTimeout);
-        Map<String, Answerer> all = new HashMap<>();
-        Map<String, Answerer> publicCommands = new HashMap<>();
+        ControlServer server = new ControlServer(clientTimeout);
+        Map<String, Responder> allCommands = new HashMap<>();
+        Map<String, Responder> publicCommands = new HashMap<>();
         handlers.forEach((command, handler) -> {
-            all.put(command, request -> ControlCodec.answer(handler.handle(request)));
+            allCommands.put(command, request -> ControlCodec.answer(handler.handle(request)));
             if (PUBLIC_COMMANDS.contains(command)) {
-                publicCommands.put(command, new CachingAnswerer(handler));
+                publicCommands.put(command, new CachingResponder(handler));
             }
         });
         Path controlSocket = RunDir.socket(runDir.path());
         Path statusSocket = RunDir.statusSocket(runDir.path());
         try {
-            control.listeners.put(controlSocket, runDir.listen(controlSocket, client -> control.serve(client, all)));
-            control.listeners.put(
-                    statusSocket, runDir.listenPublic(statusSocket, client -> control.serve(client, publicCommands)));
+            server.listeners.put(
+                    controlSocket, runDir.listen(controlSocket, client -> server.serve(client, allCommands)));
+            server.listeners.put(
+                    statusSocket, runDir.listenPublic(statusSocket, client -> server.serve(client, publicCommands)));
         } catch (IOException | IllegalArgumentException e) {
-            control.close();
+            server.close();
             String reason = e instanceof IOException io ? RunDir.reason(io) : String.valueOf(e.getMessage());
             throw new IOException("the control socket " + controlSocket + " can't be opened: " + reason, e);
         }
-        return control;
+        return server;
     }
 
-    /** Caches an answer for one second, so that local users can't overload the agent with requests. */
-    private static final class CachingAnswerer implements Answerer {
+    /** Caches a response for one second, so that local users cannot overload the agent with requests. */
+    private static final class CachingResponder implements Responder {
         private static final long CACHE_NANOS = Duration.ofSeconds(1).toNanos();
 
         private final Handler handler;
-        private byte @Nullable [] latest;
+        private byte @Nullable [] cached;
         private long cachedAt;
 
-        CachingAnswerer(Handler handler) {
+        CachingResponder(Handler handler) {
             this.handler = handler;
         }
 
         @Override
-        public synchronized byte[] answer(String request) throws ControlException, InterruptedException {
-            byte[] answer = latest;
-            if (answer == null || System.nanoTime() - cachedAt > CACHE_NANOS) {
-                answer = ControlCodec.answer(handler.handle(request));
-                latest = answer;
+        public synchronized byte[] respond(String request) throws ControlException, InterruptedException {
+            byte[] response = cached;
+            if (response == null || System.nanoTime() - cachedAt > CACHE_NANOS) {
+                response = ControlCodec.answer(handler.handle(request));
+                cached = response;
                 cachedAt = System.nanoTime();
             }
-            return answer;
+            return response;
         }
     }
 
@@ -148,7 +152,7 @@ public final class ControlServer implements AutoCloseable {
         });
     }
 
-    private void serve(Channel client, Map<String, Answerer> commands) {
+    private void serve(Channel client, Map<String, Responder> commands) {
         // The time limit applies to reading and writing, not to running the command.
         Deadline deadline = new Deadline(client, () -> NetworkLoop.close(client));
         deadline.start(clientTimeout);
@@ -157,7 +161,7 @@ public final class ControlServer implements AutoCloseable {
             @Override
             protected void channelRead0(ChannelHandlerContext context, ByteBuf line) {
                 String request = line.toString(StandardCharsets.UTF_8);
-                replyOnce(() -> answer(commands, request));
+                replyOnce(() -> respond(commands, request));
             }
 
             @Override
@@ -165,7 +169,8 @@ public final class ControlServer implements AutoCloseable {
                 replyOnce(() -> ControlCodec.refusal("a request is one line of at most " + MAX_REQUEST + " bytes"));
             }
 
-            // Stops reading. So a client keeps its place until its command ends, and the threads are limited too.
+            // With reading stopped, a disconnect is not noticed until the command ends. The connection limit therefore
+            // also bounds the number of threads.
             private void replyOnce(Supplier<byte[]> reply) {
                 if (client.config().isAutoRead()) {
                     client.config().setAutoRead(false);
@@ -183,15 +188,15 @@ public final class ControlServer implements AutoCloseable {
         });
     }
 
-    private static byte[] answer(Map<String, Answerer> commands, String line) {
+    private static byte[] respond(Map<String, Responder> commands, String line) {
         try {
             String command = ControlCodec.command(line);
-            Answerer answerer = commands.get(command);
-            if (answerer == null) {
+            Responder responder = commands.get(command);
+            if (responder == null) {
                 throw new ControlException("unknown command \"" + command + "\"; this socket accepts: "
                         + String.join(", ", commands.keySet().stream().sorted().toList()));
             }
-            return answerer.answer(line);
+            return responder.respond(line);
         } catch (ControlException e) {
             return ControlCodec.refusal(String.valueOf(e.getMessage()));
         } catch (RuntimeException | InterruptedException e) {

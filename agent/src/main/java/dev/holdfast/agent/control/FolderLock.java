@@ -14,10 +14,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Locks a directory for one agent. The kernel releases the lock when the process ends, so there is no stale pid file.
+ * An exclusive lock that keeps two agents from using the same directory. It is a file lock, which the kernel
+ * releases when the process ends, so unlike a pid file it cannot go stale.
  */
 public final class FolderLock implements Closeable {
-    private static final Set<PosixFilePermission> OWNER =
+    private static final Set<PosixFilePermission> OWNER_ONLY =
             Set.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
     private final FileChannel channel;
@@ -38,24 +39,24 @@ public final class FolderLock implements Closeable {
     /**
      * Creates the directory if needed and locks it.
      *
-     * @param name what the operator calls it, such as {@code run-dir}
-     * @param file the name of the file that is locked
-     * @throws HeldException if another agent has it
-     * @throws IOException with a message for the operator: it can't be written or locked
+     * @param displayName the directory's name in error messages, such as {@code run-dir}
+     * @param lockFile the name of the lock file within the directory
+     * @throws HeldException if another agent holds the lock
+     * @throws IOException if the directory cannot be written or locked; the message is for the operator
      */
-    public static FolderLock take(Path folder, String name, String file) throws IOException {
+    public static FolderLock take(Path directory, String displayName, String lockFile) throws IOException {
         FileChannel channel;
         try {
-            Files.createDirectories(folder);
+            Files.createDirectories(directory);
             // Also open for reading: a write-only open would block if the file were a FIFO. Only the owner gets access,
             // because anyone who can open the file could lock it and keep the agent from starting.
             channel = FileChannel.open(
-                    folder.resolve(file),
+                    directory.resolve(lockFile),
                     Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE),
-                    PosixFilePermissions.asFileAttribute(OWNER));
-            Files.setPosixFilePermissions(folder.resolve(file), OWNER);
+                    PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+            Files.setPosixFilePermissions(directory.resolve(lockFile), OWNER_ONLY);
         } catch (IOException e) {
-            throw new IOException("the " + name + " " + folder + " can't be used: " + RunDir.reason(e), e);
+            throw new IOException("the " + displayName + " " + directory + " can't be used: " + RunDir.reason(e), e);
         }
         @Nullable FileLock lock = null;
         try {
@@ -64,11 +65,11 @@ public final class FolderLock implements Closeable {
             // This process already holds the lock.
         } catch (IOException e) {
             channel.close();
-            throw new IOException("the " + name + " " + folder + " can't be locked: " + RunDir.reason(e), e);
+            throw new IOException("the " + displayName + " " + directory + " can't be locked: " + RunDir.reason(e), e);
         }
         if (lock == null) {
             channel.close();
-            throw new HeldException("another agent runs with the " + name + " " + folder);
+            throw new HeldException("another agent runs with the " + displayName + " " + directory);
         }
         return new FolderLock(channel);
     }

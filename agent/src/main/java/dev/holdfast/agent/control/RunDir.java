@@ -14,46 +14,48 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.function.Consumer;
 
-/** The folder of one running agent. */
+/**
+ * The agent's runtime directory, which contains its Unix sockets and its {@link StateFile}. An open instance
+ * holds a lock on the directory, so that only one agent uses it.
+ */
 public final class RunDir implements Closeable {
-    /** The default run-dir. */
+    /** The directory that is used without {@code --run-dir}. */
     public static final Path DEFAULT = Path.of("/run/holdfast");
 
-    /** In bytes; see unix(7). */
-    private static final int MAX_SOCKET_PATH = 106;
+    /** The longest usable path of a Unix socket; see unix(7). */
+    private static final int MAX_SOCKET_PATH_BYTES = 106;
 
-    /** For each socket. */
-    private static final int MAX_CLIENTS = 16;
+    private static final int MAX_CLIENTS_PER_SOCKET = 16;
 
-    private final Path folder;
+    private final Path directory;
     private final FolderLock lock;
 
-    private RunDir(Path folder, FolderLock lock) {
-        this.folder = folder;
+    private RunDir(Path directory, FolderLock lock) {
+        this.directory = directory;
         this.lock = lock;
     }
 
     /**
      * Creates the directory if needed and locks it.
      *
-     * @throws IOException with a message for the operator: it is too long, it can't be written, or another agent has it
+     * @throws IOException if the path is too long, unwritable or locked; the message is for the operator
      */
-    public static RunDir take(Path folder) throws IOException {
-        if (socket(folder).toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH) {
-            throw new IOException("the run-dir " + folder + " is too long: the path of a socket in it may have "
-                    + MAX_SOCKET_PATH + " bytes");
+    public static RunDir take(Path directory) throws IOException {
+        if (socket(directory).toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
+            throw new IOException("the run-dir " + directory + " is too long: the path of a socket in it may have "
+                    + MAX_SOCKET_PATH_BYTES + " bytes");
         }
-        return new RunDir(folder, FolderLock.take(folder, "run-dir", "lock"));
+        return new RunDir(directory, FolderLock.take(directory, "run-dir", "lock"));
     }
 
-    /** The control socket's path within a run-dir. */
-    public static Path socket(Path folder) {
-        return folder.resolve("control.sock");
+    /** Returns the path of the socket that accepts all commands. */
+    public static Path socket(Path directory) {
+        return directory.resolve("control.sock");
     }
 
-    /** The path of the read-only socket for all users, within a run-dir. */
-    public static Path statusSocket(Path folder) {
-        return folder.resolve("status.sock");
+    /** Returns the path of the read-only socket that all users may connect to. */
+    public static Path statusSocket(Path directory) {
+        return directory.resolve("status.sock");
     }
 
     /**
@@ -70,13 +72,13 @@ public final class RunDir implements Closeable {
     }
 
     private Listener listen(Path socket, Consumer<Channel> onClient, String permissions) throws IOException {
-        Path privateDir = folder.resolve("new");
+        Path privateDir = directory.resolve("new");
         Path newSocket = privateDir.resolve("s");
         Files.deleteIfExists(newSocket);
         Files.deleteIfExists(privateDir);
         Files.createDirectory(
                 privateDir, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        Listener server = new Listener(UnixDomainSocketAddress.of(newSocket), MAX_CLIENTS, onClient);
+        Listener server = new Listener(UnixDomainSocketAddress.of(newSocket), MAX_CLIENTS_PER_SOCKET, onClient);
         try {
             Files.setPosixFilePermissions(newSocket, PosixFilePermissions.fromString(permissions));
             Files.move(newSocket, socket, StandardCopyOption.ATOMIC_MOVE);
@@ -89,15 +91,15 @@ public final class RunDir implements Closeable {
     }
 
     public Path path() {
-        return folder;
+        return directory;
     }
 
     /** Returns the reason of an error, without the path if possible: the caller's message already names it. */
     public static String reason(IOException e) {
         return switch (e) {
             case AccessDeniedException _ -> "permission denied";
-            case FileSystemException f when f.getReason() != null -> f.getReason();
-            case FileSystemException f -> f.getClass().getSimpleName() + " " + f.getFile();
+            case FileSystemException failure when failure.getReason() != null -> failure.getReason();
+            case FileSystemException failure -> failure.getClass().getSimpleName() + " " + failure.getFile();
             default -> String.valueOf(e.getMessage());
         };
     }

@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the file {@code state} in the run-dir up to date. Replaces it atomically on each change, and retries if the
- * write fails. {@link #changed} never blocks.
+ * Maintains the file {@code state} in the run directory, from which shell scripts read the current VRRP states.
+ * A background thread replaces the file atomically after each change and retries failed writes, so
+ * {@link #changed} never blocks.
  */
 public final class StateFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StateFile.class);
@@ -33,7 +34,7 @@ public final class StateFile implements AutoCloseable {
     private final Thread writer;
     private volatile boolean closed;
 
-    /** @param content supplies the file's text for each write */
+    /** Starts the writer thread, which calls {@code content} for each write. */
     public StateFile(Path runDir, Supplier<String> content) {
         this(runDir, content, Duration.ofSeconds(5));
     }
@@ -45,7 +46,10 @@ public final class StateFile implements AutoCloseable {
         this.writer = Thread.ofVirtual().name("state-file").start(this::writeLoop);
     }
 
-    /** {@return the file's text: a line for each instance, then one for each sync group} */
+    /**
+     * Returns the file's text: a line such as {@code INSTANCE VI_1 MASTER 100} for each instance, then one for each
+     * sync group. Groups have no priority, so their lines end in 0.
+     */
     public static String lines(
             VrrpConfig config,
             Function<InstanceSpec, VrrpState> state,
@@ -65,7 +69,7 @@ public final class StateFile implements AutoCloseable {
         changes.release();
     }
 
-    /** Writes the last change and ends; waits for a second at most. */
+    /** Writes any pending change and stops the writer thread, waiting at most one second. */
     @Override
     public void close() {
         closed = true;
@@ -79,21 +83,20 @@ public final class StateFile implements AutoCloseable {
 
     private void writeLoop() {
         boolean lastWriteOk = true;
-        boolean pending = true;
+        boolean firstWrite = true;
         while (!closed || changes.availablePermits() > 0) {
             try {
-                if (pending && !lastWriteOk) {
+                if (!lastWriteOk) {
                     boolean _ = changes.tryAcquire(retryInterval.toNanos(), TimeUnit.NANOSECONDS);
-                } else if (!pending) {
+                } else if (!firstWrite) {
                     changes.acquire();
                 }
             } catch (InterruptedException e) {
                 return;
             }
             changes.drainPermits();
-            boolean ok = write(lastWriteOk);
-            pending = !ok;
-            lastWriteOk = ok;
+            lastWriteOk = write(lastWriteOk);
+            firstWrite = false;
         }
     }
 

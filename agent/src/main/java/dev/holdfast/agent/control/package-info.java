@@ -1,6 +1,4 @@
-/**
- * The control socket: how commands on this host talk to the running agent.
- */
+/** The agent's run directory, and the Unix socket protocol through which the command line controls the agent. */
 @NullMarked
 package dev.holdfast.agent.control;
 

@@ -3,23 +3,28 @@ package dev.holdfast.agent.doctor;
 import java.nio.file.Path;
 
 /**
- * Builds a command that sets a key of an instance. It appends a line, because the last value wins in HOCON.
+ * Builds the shell commands that {@link Doctor} suggests for changing the configuration file.
  *
- * @param file the configuration
- * @param hocon false for a keepalived.conf, which needs an editor
+ * @param file the configuration file
+ * @param hocon true for Holdfast's own format, false for a keepalived.conf
  */
 record ConfigFix(Path file, boolean hocon) {
+    /**
+     * Returns a command that sets a key of a VRRP instance. For HOCON it appends a line, because the last value
+     * wins; for a keepalived.conf it opens an editor.
+     */
     String command(String instance, String key, int value) {
-        return hocon
-                ? "printf '\\n%s\\n' 'holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value + "' >> "
-                        + file + " && holdfast reload"
-                : edit("write " + key.replace('-', '_').replaceFirst("priorities\\..*", "priority") + " " + value
-                        + " in vrrp_instance " + instance);
+        if (hocon) {
+            String line = "holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value;
+            return "printf '\\n%s\\n' '" + line + "' >> " + file + " && holdfast reload";
+        }
+        String keyword = key.replace('-', '_').replaceFirst("priorities\\..*", "priority");
+        return edit("write " + keyword + " " + value + " in vrrp_instance " + instance);
     }
 
-    /** A command that opens the file in an editor. */
-    String edit(String what) {
-        return "sudoedit " + file + "   # " + what + ", then sudo holdfast reload";
+    /** Returns a command that opens the file in an editor, with the instruction as a shell comment. */
+    String edit(String instruction) {
+        return "sudoedit " + file + "   # " + instruction + ", then sudo holdfast reload";
     }
 
     /** Quotes a name for use in a HOCON path. */

@@ -41,17 +41,26 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Gathers facts about this host and checks them. Blocks for some advertisement intervals, and changes nothing. */
+/**
+ * Runs the checks of {@code holdfast doctor}: the configuration file, scripts, capabilities, Docker's socket,
+ * network interfaces, other VRRP routers and firewalls. Each problem becomes a {@link Finding} with a command
+ * that fixes it. The checks change nothing, but block for a few seconds while they listen for VRRP adverts.
+ */
 public final class Doctor {
+    /** The word in {@link Result#openPorts} that the user has to replace with the hosts' subnet. */
+    public static final String SUBNET_PLACEHOLDER = "NETWORK";
+
+    /** The number of advert intervals for which to listen for other routers. */
     private static final int LISTEN_INTERVALS = 3;
+
     private static final Duration MAX_LISTEN_TIME = Duration.ofSeconds(10);
-    private static final Set<PosixFilePermission> READ = Set.of(PosixFilePermission.OTHERS_READ);
+    private static final Set<PosixFilePermission> WORLD_READABLE = Set.of(PosixFilePermission.OTHERS_READ);
 
     private final HoldfastConfig config;
     private final ConfigFix fix;
     private final List<Finding> findings = new ArrayList<>();
-    private final List<String> unseen = new ArrayList<>();
-    private final HostFacts host = new HostFacts(unseen);
+    private final List<String> skipped = new ArrayList<>();
+    private final HostFacts host = new HostFacts(skipped);
     private int checks;
 
     private final Consumer<String> progress;
@@ -63,17 +72,16 @@ public final class Doctor {
     }
 
     /**
-     * The result of all checks.
+     * The result of all checks, and the output of {@code doctor --json}.
      *
-     * @param checks how many were made
-     * @param findings what is wrong, the worst first
-     * @param unseen what could not be checked, and why
-     * @param unmeasured which packets could not be tested, and why
-     * @param openPorts the commands that open all ports, if something could not be tested
+     * @param checks the number of checks that ran
+     * @param findings the problems, most severe first
+     * @param unseen the checks that were skipped, each with its reason
+     * @param unmeasured the traffic that could not be tested against firewalls, each with its reason
+     * @param openPorts commands that open all required ports; empty if all traffic was tested
      */
     public record Result(
             int checks, List<Finding> findings, List<String> unseen, List<String> unmeasured, List<String> openPorts) {
-        /** Copies the lists. */
         public Result {
             findings = List.copyOf(findings);
             unseen = List.copyOf(unseen);
@@ -82,85 +90,89 @@ public final class Doctor {
         }
     }
 
-    /** The result when no file was given and the default file does not exist. */
+    /** Returns the result for a host that has no configuration file. */
     public static Result ofMissingConfig(Path file) {
         Path keepalived = Path.of("/etc/keepalived/keepalived.conf");
         String remedy = Files.exists(keepalived)
                 ? "holdfast init   # takes over " + keepalived
                 : "holdfast init   # asks, and writes it";
-        return new Result(
-                1,
-                List.of(new Finding(
-                        Code.CONFIGURATION_MISSING,
-                        file.toString(),
-                        "there is no " + file + ", and no other file was given with -c",
-                        remedy)),
-                List.of(),
-                List.of(),
-                List.of());
+        Finding missing = new Finding(
+                Code.CONFIGURATION_MISSING,
+                file.toString(),
+                "there is no " + file + ", and no other file was given with -c",
+                remedy);
+        return new Result(1, List.of(missing), List.of(), List.of(), List.of());
     }
 
     /**
-     * Examines this host.
+     * Runs all checks on this host.
      *
-     * @param loaded what the agent runs, or will run
-     * @param file where it was read
+     * @param loaded the configuration that the agent uses or will use
+     * @param file the path of that configuration
      * @param hocon whether the file is in Holdfast's own format
-     * @param agents what {@code status --all} reports; empty if no agent runs
-     * @param agent the running agent, which exchanges test packets with the others
-     * @param progress receives the name of each check
+     * @param cluster the cluster's status; empty if no agent is running
+     * @param agent a client of the local agent, which exchanges test packets with the other hosts
+     * @param progress receives the name of each check as it starts
      */
     public static Result of(
             LoadedConfig loaded,
             Path file,
             boolean hocon,
-            Optional<ClusterReport> agents,
+            Optional<ClusterReport> cluster,
             ControlClient agent,
             Consumer<String> progress)
             throws InterruptedException {
         HoldfastConfig config = loaded.config();
         Doctor doctor = new Doctor(config, new ConfigFix(file, hocon), progress);
         progress.accept("the configuration " + file);
-        doctor.file(file);
+        doctor.checkFilePermissions(file);
         ScriptCheck.all(config, doctor::add);
-        doctor.warnings(loaded);
-        if (agents.isEmpty()) {
+        doctor.checkConfigWarnings(loaded);
+        if (cluster.isEmpty()) {
             // A running agent has its capabilities, even if this user does not.
-            doctor.host
-                    .capabilities()
-                    .ifPresent(set -> doctor.add(
-                            SystemSettingsCheck.capabilities(set, config.vrrp().realTime())));
+            doctor.checkCapabilities();
         }
-        doctor.docker(agents.isPresent());
-        doctor.network();
-        List<String> unmeasured =
-                agents.isPresent() ? doctor.packets(agent) : List.of("packets between the hosts: no agent runs here");
-        if (agents.isPresent()) {
-            progress.accept("the status of the agents");
-            boolean sameFile = agents.get().file().equals(file.toString());
-            doctor.add(agents.get()
-                    .findings()
-                    // This host's file was checked above, with better commands.
-                    .filter(problem -> !(sameFile && HostFindings.isOwnWarning(problem)))
-                    .toList());
+        doctor.checkDockerSocket(cluster.isPresent());
+        doctor.checkNetwork();
+        List<String> unmeasured;
+        if (cluster.isPresent()) {
+            unmeasured = doctor.checkFirewalls(agent);
+            doctor.addClusterFindings(cluster.get());
         } else {
-            doctor.unseen.add("the other agents: no agent runs here that could ask them");
+            unmeasured = List.of("packets between the hosts: no agent runs here");
+            doctor.skipped.add("the other agents: no agent runs here that could ask them");
         }
         return new Result(
                 doctor.checks,
                 Causes.fold(doctor.findings),
-                doctor.unseen.stream().distinct().toList(),
+                doctor.skipped.stream().distinct().toList(),
                 unmeasured,
                 unmeasured.isEmpty() ? List.of() : FirewallAdvice.openAll(config));
     }
 
-    /** Returns what could not be measured. */
-    private List<String> packets(ControlClient agent) {
+    private void checkCapabilities() {
+        host.capabilities()
+                .ifPresent(effective -> add(SystemSettingsCheck.capabilities(
+                        effective, config.vrrp().realTime())));
+    }
+
+    private void addClusterFindings(ClusterReport cluster) {
+        progress.accept("the status of the agents");
+        // Warnings about this file have already been reported, with more specific fixes.
+        boolean sameFile = cluster.file().equals(fix.file().toString());
+        add(cluster.findings()
+                .filter(problem -> !(sameFile && HostFindings.isOwnWarning(problem)))
+                .toList());
+    }
+
+    /** Has the agent exchange test packets with the other hosts, and returns the traffic that it could not test. */
+    private List<String> checkFirewalls(ControlClient agent) {
         progress.accept("packets to and from the other hosts");
         try {
             FirewallProbes.Report report = agent.ask("probe", FirewallProbes.Report.class);
             Map<String, String> outputs = new HashMap<>();
-            FirewallAdvice advice = new FirewallAdvice(command -> outputs.computeIfAbsent(command, this::output));
+            FirewallAdvice advice =
+                    new FirewallAdvice(command -> outputs.computeIfAbsent(command, this::commandOutput));
             add(report.lost().stream().map(advice::problem).toList());
             return report.unmeasured();
         } catch (ControlException e) {
@@ -168,7 +180,7 @@ public final class Doctor {
         }
     }
 
-    private String output(String command) {
+    private String commandOutput(String command) {
         try {
             return host.tool(command.split(" ", -1)).orElse("");
         } catch (InterruptedException e) {
@@ -177,19 +189,19 @@ public final class Doctor {
         }
     }
 
-    /** Only the problems that the agents report, for a user who may not read the configuration. */
-    public static Result ofAgentsAlone(ClusterReport agents) {
+    /** Returns only the problems that the agents report, for a user who may not read the configuration. */
+    public static Result ofAgentsAlone(ClusterReport cluster) {
         return new Result(
                 1,
-                agents.problems(),
+                cluster.problems(),
                 List.of("everything else: this user may not read the configuration"),
                 List.of("packets between the hosts: that needs sudo"),
                 List.of());
     }
 
-    private void warnings(LoadedConfig loaded) {
-        List<ConfigWarning> all = loaded.warningsOnThisHost().stream()
-                // These have their own checks, which print a fix.
+    private void checkConfigWarnings(LoadedConfig loaded) {
+        List<ConfigWarning> warnings = loaded.warningsOnThisHost().stream()
+                // ScriptCheck and InterfaceCheck report these problems, each with a fix.
                 .filter(warning -> switch (warning.reason()) {
                     case SCRIPT_MISSING,
                             SCRIPT_NOT_EXECUTABLE,
@@ -200,33 +212,35 @@ public final class Doctor {
                     default -> true;
                 })
                 .toList();
-        List<Finding> found = HostFindings.ofWarnings(all, fix.file().toString());
-        add(found);
-        if (all.size() > found.size()) {
-            unseen.add((all.size() - found.size()) + " notes on the configuration: holdfast check " + fix.file());
+        List<Finding> problems = HostFindings.ofWarnings(warnings, fix.file().toString());
+        add(problems);
+        if (warnings.size() > problems.size()) {
+            skipped.add(
+                    (warnings.size() - problems.size()) + " notes on the configuration: holdfast check " + fix.file());
         }
     }
 
-    private void add(List<Finding> found) {
+    /** Counts one check and records its findings. */
+    private void add(List<Finding> problems) {
         checks++;
-        findings.addAll(found);
+        findings.addAll(problems);
     }
 
-    private void file(Path file) {
-        boolean password =
+    private void checkFilePermissions(Path file) {
+        boolean hasPassword =
                 config.vrrp().specs().stream().anyMatch(spec -> spec.authentication() instanceof Authentication.Pass);
-        add(
-                password && HostFacts.permits(file, READ)
-                        ? List.of(new Finding(
-                                Code.PASSWORD_READABLE,
-                                file.toString(),
-                                "everybody may read " + file + ", which holds a password",
-                                "chmod o= " + file))
-                        : List.of());
+        if (hasPassword && HostFacts.permits(file, WORLD_READABLE)) {
+            add(List.of(new Finding(
+                    Code.PASSWORD_READABLE,
+                    file.toString(),
+                    "everybody may read " + file + ", which holds a password",
+                    "chmod o= " + file)));
+        } else {
+            add(List.of());
+        }
     }
 
-    /** @param agentRuns whether an agent runs, which may use Docker's socket even if this user may not */
-    private void docker(boolean agentRuns) {
+    private void checkDockerSocket(boolean agentRuns) {
         if (!config.swarm().enabled()
                 || !"unix".equals(config.swarm().dockerHost().getScheme())) {
             return;
@@ -234,10 +248,11 @@ public final class Doctor {
         Path socket = Path.of(config.swarm().dockerHost().getPath());
         progress.accept("Docker");
         if (agentRuns && Files.exists(socket) && !Files.isWritable(socket)) {
+            // This user lacks access to the socket, but the running agent may well have it.
             return;
         }
         if (!Files.exists(socket) && !expectsDocker()) {
-            unseen.add("Docker: it is not installed; it will be watched when it comes");
+            skipped.add("Docker: it is not installed; it will be watched when it comes");
         } else if (!Files.exists(socket)) {
             add(List.of(new Finding(
                     Code.DOCKER_SOCKET_MISSING,
@@ -250,7 +265,7 @@ public final class Doctor {
                     socket.toString(),
                     "this user may not use " + socket,
                     "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
-        } else if (!answers(socket)) {
+        } else if (!acceptsConnections(socket)) {
             add(List.of(new Finding(
                     Code.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
@@ -262,14 +277,15 @@ public final class Doctor {
     }
 
     private boolean expectsDocker() {
-        return Stream.of("/etc", "/lib", "/usr/lib")
-                        .anyMatch(root -> Files.exists(Path.of(root, "systemd/system/docker.service")))
-                || config.vrrp().groupedInstances().stream()
-                        .flatMap(instance -> instance.track().swarm().stream())
-                        .anyMatch(TrackConfig.SwarmTracking.ON::equals);
+        boolean hasUnit = Stream.of("/etc", "/lib", "/usr/lib")
+                .anyMatch(root -> Files.exists(Path.of(root, "systemd/system/docker.service")));
+        boolean requiresSwarm = config.vrrp().groupedInstances().stream()
+                .flatMap(instance -> instance.track().swarm().stream())
+                .anyMatch(TrackConfig.SwarmTracking.ON::equals);
+        return hasUnit || requiresSwarm;
     }
 
-    private static boolean answers(Path socket) {
+    private static boolean acceptsConnections(Path socket) {
         try (SocketChannel _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
             return true;
         } catch (IOException e) {
@@ -277,73 +293,81 @@ public final class Doctor {
         }
     }
 
-    private void network() throws InterruptedException {
-        List<InterfaceInfo> cards;
+    private void checkNetwork() throws InterruptedException {
+        List<InterfaceInfo> interfaces;
         try {
-            cards = NetworkScan.networkCards();
+            interfaces = NetworkScan.networkCards();
         } catch (EngineException e) {
-            unseen.add("interfaces: " + e.getMessage());
+            skipped.add("interfaces: " + e.getMessage());
             return;
         }
         List<InstanceSpec> specs = config.vrrp().specs();
         progress.accept("interfaces");
-        Set<IpAddress> virtual = specs.stream()
+        Set<IpAddress> virtualAddresses = specs.stream()
                 .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
                 .map(VipAddress::address)
                 .collect(Collectors.toSet());
-        List<InstanceSpec> ofKeepalived = host.keepalived();
-        List<InstanceSpec> afterBoot = ofKeepalived.isEmpty() ? host.keepalivedAfterBoot() : List.of();
+        List<InstanceSpec> runningKeepalived = host.keepalived();
+        List<InstanceSpec> enabledKeepalived = runningKeepalived.isEmpty() ? host.keepalivedAfterBoot() : List.of();
         Map<Segment, List<InstanceSpec>> segments = new LinkedHashMap<>();
         for (InstanceSpec spec : specs) {
-            add(InterfaceCheck.card(spec, cards, virtual, fix));
-            add(InterfaceCheck.sideEffects(spec, cards, virtual, fix));
-            add(InterfaceCheck.port(spec, Host.ofThisHost()::masterOf, fix));
-            if (Host.isWireless(spec.interfaceName())) {
-                add(InterfaceCheck.wireless(spec, fix));
-            }
-            add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
-            add(OtherRoutersCheck.keepalived(spec, ofKeepalived));
-            add(OtherRoutersCheck.keepalivedAfterBoot(spec, afterBoot));
-            for (InterfaceInfo card : cards) {
-                if (card.name().equals(spec.interfaceName())) {
-                    // networkd treats an address with a lifetime as a DHCP lease, and no safe setting keeps one.
-                    host.networkd(card.index())
-                            .filter(_ -> spec.vipLifetime().isZero())
-                            .ifPresent(networkd -> add(
-                                    SystemSettingsCheck.networkd(card.name(), networkd.link(), networkd.network())));
-                    if (card.up() && spec.transport() instanceof Transport.Multicast) {
-                        segments.computeIfAbsent(new Segment(card.index(), spec.family()), _ -> new ArrayList<>())
+            checkInterface(spec, interfaces, virtualAddresses);
+            add(OtherRoutersCheck.keepalived(spec, runningKeepalived));
+            add(OtherRoutersCheck.keepalivedAfterBoot(spec, enabledKeepalived));
+            for (InterfaceInfo nic : interfaces) {
+                if (nic.name().equals(spec.interfaceName())) {
+                    checkNetworkd(spec, nic);
+                    if (nic.up() && spec.transport() instanceof Transport.Multicast) {
+                        segments.computeIfAbsent(new Segment(nic.index(), spec.family()), _ -> new ArrayList<>())
                                 .add(spec);
                     }
                 }
             }
         }
         for (var segment : segments.entrySet()) {
-            listen(segment.getKey(), segment.getValue());
+            checkAdverts(segment.getKey(), segment.getValue());
         }
     }
 
+    private void checkInterface(InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses) {
+        add(InterfaceCheck.card(spec, interfaces, virtualAddresses, fix));
+        add(InterfaceCheck.sideEffects(spec, interfaces, virtualAddresses, fix));
+        add(InterfaceCheck.port(spec, Host.ofThisHost()::masterOf, fix));
+        if (Host.isWireless(spec.interfaceName())) {
+            add(InterfaceCheck.wireless(spec, fix));
+        }
+        add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
+    }
+
+    private void checkNetworkd(InstanceSpec spec, InterfaceInfo nic) {
+        // systemd-networkd treats an address with a lifetime as a DHCP lease, so there is no safe fix to suggest for
+        // it.
+        if (spec.vipLifetime().isZero()) {
+            host.networkd(nic.index())
+                    .ifPresent(files -> add(SystemSettingsCheck.networkd(nic.name(), files.link(), files.network())));
+        }
+    }
     /** An interface and IP family. One scan covers all instances on it. */
     private record Segment(int ifindex, IpFamily family) {}
 
-    private void listen(Segment segment, List<InstanceSpec> specs) throws InterruptedException {
+    private void checkAdverts(Segment segment, List<InstanceSpec> specs) throws InterruptedException {
         Set<IpAddress> groups = new HashSet<>();
-        Duration howLong = Duration.ZERO;
+        Duration listenTime = Duration.ZERO;
         for (InstanceSpec spec : specs) {
             if (spec.transport() instanceof Transport.Multicast multicast) {
                 groups.add(multicast.group(spec.family()));
             }
-            Duration wanted = spec.advertInterval().multipliedBy(LISTEN_INTERVALS);
-            howLong = wanted.compareTo(howLong) > 0 ? wanted : howLong;
+            Duration needed = spec.advertInterval().multipliedBy(LISTEN_INTERVALS);
+            listenTime = needed.compareTo(listenTime) > 0 ? needed : listenTime;
         }
-        howLong = howLong.compareTo(MAX_LISTEN_TIME) > 0 ? MAX_LISTEN_TIME : howLong;
-        progress.accept(
-                "adverts on " + specs.getFirst().interfaceName() + ", for " + Math.max(1, howLong.toSeconds()) + " s");
+        listenTime = listenTime.compareTo(MAX_LISTEN_TIME) > 0 ? MAX_LISTEN_TIME : listenTime;
+        progress.accept("adverts on " + specs.getFirst().interfaceName() + ", for "
+                + Math.max(1, listenTime.toSeconds()) + " s");
         try {
-            Set<ObservedAdvert> heard = NetworkScan.overhear(segment.ifindex(), segment.family(), groups, howLong);
-            specs.forEach(spec -> add(OtherRoutersCheck.adverts(spec, heard, fix)));
+            Set<ObservedAdvert> adverts = NetworkScan.overhear(segment.ifindex(), segment.family(), groups, listenTime);
+            specs.forEach(spec -> add(OtherRoutersCheck.adverts(spec, adverts, fix)));
         } catch (EngineException e) {
-            unseen.add("adverts on " + specs.getFirst().interfaceName() + ": " + e.getMessage());
+            skipped.add("adverts on " + specs.getFirst().interfaceName() + ": " + e.getMessage());
         }
     }
 }

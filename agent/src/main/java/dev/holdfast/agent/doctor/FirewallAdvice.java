@@ -3,6 +3,7 @@ package dev.holdfast.agent.doctor;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -13,18 +14,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Explains lost packets, with commands for this host's firewall. It finds out which firewall runs, not what its rules mean. */
+/**
+ * Turns a lost test packet into a {@link Finding} with the command that opens this host's firewall. It detects
+ * which firewall is in use (firewalld, ufw, nftables or iptables), but does not interpret the existing rules.
+ */
 final class FirewallAdvice {
-    private static final Pattern TABLE_OR_CHAIN = Pattern.compile(
-            "(?m)^table (\\w+ \\S+)|chain ([\\w.-]+) \\{[^}]*?type filter hook (input|prerouting|output|postrouting)");
+    /** Matches a table header or a filter chain in the output of {@code nft list chains}. */
+    private static final Pattern TABLE_OR_CHAIN = Pattern.compile("(?m)^table (?<table>\\w+ \\S+)"
+            + "|chain (?<chain>[\\w.-]+) \\{[^}]*?type filter hook (?<hook>input|prerouting|output|postrouting)");
 
-    private static final String SUBNET_PLACEHOLDER = "NETWORK";
+    private final Function<String, String> commandOutput;
 
-    private final Function<String, String> output;
-
-    /** @param output what a command prints; empty if it fails */
-    FirewallAdvice(Function<String, String> output) {
-        this.output = output;
+    /** Creates an instance that inspects the firewall through a function from a command line to its output. */
+    FirewallAdvice(Function<String, String> commandOutput) {
+        this.commandOutput = commandOutput;
     }
 
     Finding problem(FirewallProbes.Lost lost) {
@@ -37,110 +40,139 @@ final class FirewallAdvice {
                     "ip link show   # on both: the MTU must be the same, and the network between them must carry it");
         }
         String host = lost.atSender() ? lost.from() : lost.to();
+        boolean droppedByOtherHost = lost.inbound() == lost.atSender();
+        String remedy = droppedByOtherHost
+                ? "sudo holdfast doctor   # on " + host + ": it prints the command for that firewall"
+                : commandsToAllow(lost.traffic(), lost.address(), lost.inbound());
         return new Finding(
                 Code.FIREWALL_DROPS,
                 lost.address(),
                 packets + " do not reach " + lost.to() + ": the firewall of " + host
                         + (lost.atSender() ? " drops them on the way out" : " or the network drops them"),
-                lost.inbound() == lost.atSender()
-                        ? "sudo holdfast doctor   # on " + host + ": it prints the command for that firewall"
-                        : commands(lost.traffic(), lost.address(), lost.inbound()));
+                remedy);
     }
 
-    /** A packet must pass every chain, so each gets a command. */
-    private String commands(RequiredTraffic traffic, String other, boolean in) {
-        String ip = (traffic.group().isEmpty() ? other : traffic.group()).contains(":") ? "ip6" : "ip";
+    /** Returns one command for each firewall chain in use, because a packet has to pass all of them. */
+    private String commandsToAllow(RequiredTraffic traffic, String peer, boolean inbound) {
+        String family = nftFamily(traffic.group().orElse(peer));
+        String iptables = family + "tables";
+        Set<String> commands = nftablesCommands(traffic, peer, inbound, family);
+
+        String chain = inbound ? "INPUT" : "OUTPUT";
+        String rules = commandOutput.apply(iptables + " -S " + chain).strip();
+        if (rules.contains("-j ufw") && commandOutput.apply("ufw status").contains(": active")) {
+            commands.add(ufwCommand(traffic, peer, inbound));
+        } else if (!rules.isEmpty() && !rules.equals("-P " + chain + " ACCEPT")) {
+            commands.add(iptables + " -I " + chain + " " + iptablesRule(traffic, peer, inbound));
+        }
+        if (commands.isEmpty()) {
+            return "nft list ruleset; " + iptables
+                    + "-save   # if no rule drops them, check the switch or the cloud's firewall";
+        }
+        String note = inbound && needsSourceFilter(traffic)
+                ? "   # and for every other node, also those without an agent"
+                : "";
+        return String.join("\n", commands) + note;
+    }
+
+    /** Returns the commands for firewalld and for the nftables chains that the administrator manages directly. */
+    private Set<String> nftablesCommands(RequiredTraffic traffic, String peer, boolean inbound, String family) {
         Set<String> commands = new LinkedHashSet<>();
         String table = "";
-        for (Matcher found = TABLE_OR_CHAIN.matcher(output.apply("nft list chains")); found.find(); ) {
-            if (found.group(1) != null) {
-                table = found.group(1);
-            } else if (in && table.equals("inet firewalld")) {
-                commands.add(firewalld(List.of(traffic), other));
-            } else if (table.matches("(inet|" + ip + ") (?!firewalld|docker)[\\w.-]+")
-                    && in == found.group(3).matches("input|prerouting")
-                    // These belong to iptables.
-                    && !(table + " " + found.group(2)).matches("ip6? (filter|raw|mangle|security) [A-Z]+")) {
-                commands.add("nft insert rule " + table + " " + found.group(2) + " " + nft(traffic, in ? other : ""));
+        Matcher match = TABLE_OR_CHAIN.matcher(commandOutput.apply("nft list chains"));
+        while (match.find()) {
+            if (match.group("table") != null) {
+                table = match.group("table");
+                continue;
+            }
+            String chain = table + " " + match.group("chain");
+            boolean isCustomTable = table.matches("(inet|" + family + ") (?!firewalld|docker)[\\w.-]+");
+            boolean isInboundChain = match.group("hook").matches("input|prerouting");
+            boolean belongsToIptables = chain.matches("ip6? (filter|raw|mangle|security) [A-Z]+");
+            if (inbound && table.equals("inet firewalld")) {
+                commands.add(firewalldCommand(List.of(traffic), peer));
+            } else if (isCustomTable && isInboundChain == inbound && !belongsToIptables) {
+                commands.add("nft insert rule " + chain + " " + nftRule(traffic, peer, inbound));
             }
         }
-        String chain = in ? "INPUT" : "OUTPUT";
-        String rules = output.apply(ip + "tables -S " + chain).strip();
-        if (rules.contains("-j ufw") && output.apply("ufw status").contains(": active")) {
-            commands.add(ufw(traffic, other, in));
-        } else if (!rules.isEmpty() && !rules.equals("-P " + chain + " ACCEPT")) {
-            commands.add(ip + "tables -I " + chain + " " + iptables(traffic, in ? other : ""));
-        }
-        return commands.isEmpty()
-                ? "nft list ruleset; " + ip
-                        + "tables-save   # if no rule drops them, check the switch or the cloud's firewall"
-                : String.join("\n", commands)
-                        + (in && needsSource(traffic, other)
-                                ? "   # and for every other node, also those without an agent"
-                                : "");
+        return commands;
     }
 
-    /** The commands that open all ports of a configuration, one line for each kind of firewall. */
+    /** Returns commands that open all ports that the configuration needs, one line for each kind of firewall. */
     static List<String> openAll(HoldfastConfig config) {
-        List<RequiredTraffic> all = new ArrayList<>(
+        List<RequiredTraffic> required = new ArrayList<>(
                 config.vrrp().specs().stream().map(RequiredTraffic::adverts).toList());
-        all.addAll(RequiredTraffic.ofAgents(config, at -> !at.isLoopbackAddress()));
+        required.addAll(RequiredTraffic.ofAgents(config, address -> !address.isLoopbackAddress()));
         if (config.swarm().enabled()) {
-            all.addAll(RequiredTraffic.ofSwarm(RequiredTraffic.OVERLAY_PORT));
+            required.addAll(RequiredTraffic.ofSwarm(RequiredTraffic.OVERLAY_PORT));
         }
         boolean ipv6 = config.vrrp().specs().stream().anyMatch(spec -> spec.family() == IpFamily.IPV6);
+        String subnet = Doctor.SUBNET_PLACEHOLDER;
         return List.of(
-                firewalld(all, SUBNET_PLACEHOLDER),
-                join(all, each -> ufw(each, SUBNET_PLACEHOLDER, true), " && "),
-                join(all, each -> "nft insert rule inet filter input " + nft(each, SUBNET_PLACEHOLDER), " && "),
-                join(all, each -> "iptables -I INPUT " + iptables(each, SUBNET_PLACEHOLDER), " && ")
+                firewalldCommand(required, subnet),
+                join(required, traffic -> ufwCommand(traffic, subnet, true), " && "),
+                join(
+                        required,
+                        traffic -> "nft insert rule inet filter input " + nftRule(traffic, subnet, true),
+                        " && "),
+                join(required, traffic -> "iptables -I INPUT " + iptablesRule(traffic, subnet, true), " && ")
                         + (ipv6 ? "   # and with ip6tables" : ""));
     }
 
-    /** Overlay packets carry no proof of their sender, so their port must not be open to everybody. */
-    private static boolean needsSource(RequiredTraffic traffic, String other) {
-        return !other.isEmpty() && traffic.port() != 0 && traffic.protocolName().equals("udp");
+    /** Swarm's UDP ports are opened only to known hosts, because overlay (VXLAN) packets are not authenticated. */
+    private static boolean needsSourceFilter(RequiredTraffic traffic) {
+        return traffic.protocol() == Linux.IPPROTO_UDP;
     }
 
-    /** One call for each rule, because firewall-cmd refuses to mix kinds. No reload: it deletes Docker's rules for ingress ports. */
-    private static String firewalld(List<RequiredTraffic> all, String other) {
-        String rules = join(all, each -> firewalldRule(each, other), " ");
+    /**
+     * Calls firewall-cmd once per rule, because it rejects different kinds of rules in one call. Each rule is added
+     * to both the runtime and the permanent configuration, because a reload would delete Docker's ingress rules.
+     */
+    private static String firewalldCommand(List<RequiredTraffic> required, String peer) {
+        String rules = join(required, traffic -> firewalldRule(traffic, peer), " ");
         return "for rule in " + rules + "; do firewall-cmd \"$rule\" && firewall-cmd --permanent \"$rule\"; done"
                 + "   # add --zone if the interface is not in the default zone";
     }
 
-    private static String firewalldRule(RequiredTraffic traffic, String other) {
-        if (needsSource(traffic, other)) {
+    private static String firewalldRule(RequiredTraffic traffic, String peer) {
+        if (needsSourceFilter(traffic)) {
             return "'--add-rich-rule=rule family=%s source address=%s port port=%d protocol=udp accept'"
-                    .formatted(other.contains(":") ? "ipv6" : "ipv4", other, traffic.port());
+                    .formatted(peer.contains(":") ? "ipv6" : "ipv4", peer, traffic.port());
         }
-        return traffic.port() == 0
-                ? "--add-protocol=vrrp"
-                : "--add-port=" + traffic.port() + "/" + traffic.protocolName();
+        return traffic.isVrrp() ? "--add-protocol=vrrp" : "--add-port=" + traffic.port() + "/" + traffic.protocolName();
     }
 
-    /** Not every version of ufw knows VRRP. */
-    private static String ufw(RequiredTraffic traffic, String other, boolean in) {
-        if (in && needsSource(traffic, other)) {
-            return "ufw allow from " + other + " to any port " + traffic.port() + " proto udp";
+    private static String ufwCommand(RequiredTraffic traffic, String peer, boolean inbound) {
+        String allow = inbound ? "ufw allow " : "ufw allow out ";
+        if (traffic.isVrrp()) {
+            // Not every version of ufw supports the VRRP protocol, so the rule matches addresses instead.
+            String unicastMatch = (inbound ? "from " : "to ") + peer;
+            return allow + traffic.group().map(group -> "to " + group).orElse(unicastMatch);
         }
-        String vrrp = traffic.group().isEmpty() ? (in ? "from " : "to ") + other : "to " + traffic.group();
-        return "ufw allow " + (in ? "" : "out ")
-                + (traffic.port() == 0 ? vrrp : traffic.port() + "/" + traffic.protocolName());
+        if (inbound && needsSourceFilter(traffic)) {
+            return allow + "from " + peer + " to any port " + traffic.port() + " proto udp";
+        }
+        return allow + traffic.port() + "/" + traffic.protocolName();
     }
 
-    private static String nft(RequiredTraffic traffic, String from) {
-        return (needsSource(traffic, from) ? (from.contains(":") ? "ip6" : "ip") + " saddr " + from + " " : "")
-                + (traffic.port() == 0 ? "meta l4proto 112" : traffic.protocolName() + " dport " + traffic.port())
-                + " accept";
+    private static String nftRule(RequiredTraffic traffic, String peer, boolean inbound) {
+        String source = inbound && needsSourceFilter(traffic) ? nftFamily(peer) + " saddr " + peer + " " : "";
+        String match = traffic.isVrrp() ? "meta l4proto 112" : traffic.protocolName() + " dport " + traffic.port();
+        return source + match + " accept";
     }
 
-    private static String iptables(RequiredTraffic traffic, String from) {
-        return (needsSource(traffic, from) ? "-s " + from + " " : "") + "-p "
-                + (traffic.port() == 0 ? "112" : traffic.protocolName() + " --dport " + traffic.port()) + " -j ACCEPT";
+    private static String iptablesRule(RequiredTraffic traffic, String peer, boolean inbound) {
+        String source = inbound && needsSourceFilter(traffic) ? "-s " + peer + " " : "";
+        String match = traffic.isVrrp() ? "112" : traffic.protocolName() + " --dport " + traffic.port();
+        return source + "-p " + match + " -j ACCEPT";
     }
 
-    private static String join(List<RequiredTraffic> all, Function<RequiredTraffic, String> text, String separator) {
-        return all.stream().map(text).distinct().collect(Collectors.joining(separator));
+    private static String nftFamily(String address) {
+        return address.contains(":") ? "ip6" : "ip";
+    }
+
+    private static String join(
+            List<RequiredTraffic> required, Function<RequiredTraffic, String> format, String separator) {
+        return required.stream().map(format).distinct().collect(Collectors.joining(separator));
     }
 }

@@ -40,46 +40,51 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The agent's part of {@code doctor}: it exchanges test packets with other agents. The asking agent sends a
- * {@link PeerRequest.Probe}. The other one listens from round 0 on, sends the named packets, and
- * answers with what it has received. No socket is open between measurements.
+ * Detects firewalls between hosts for {@code holdfast doctor}, by exchanging test packets with the other agents.
+ *
+ * <p>The measuring agent sends a {@link PeerRequest.Probe} over the peer channel in each round. In round 0 the
+ * responding agent opens its listening sockets. In every round it sends the requested test packets and replies
+ * with the list of packets that it has received. No socket stays open between measurements.
  */
 public final class FirewallProbes {
-    /** How often a packet is sent before it counts as lost. */
+    /** The number of times that a packet is sent before it counts as lost. */
     static final int TRIES = 3;
 
     static final int MAX_SESSIONS = 32;
-    private static final Duration LIFETIME = Duration.ofSeconds(10);
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration SESSION_LIFETIME = Duration.ofSeconds(10);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final PeerReply OTHER_HOST = new PeerReply.Refused("other-host", "");
 
     private final Supplier<HoldfastConfig> config;
     private final Supplier<Optional<SwarmSnapshot>> swarm;
 
-    /** A session counts for its whole lifetime, so the limit is also a rate. */
-    private final Map<Key, Session> sessions = new HashMap<>();
+    /**
+     * The sessions that other agents have opened. Each stays for its full lifetime, so their limit is also a rate
+     * limit.
+     */
+    private final Map<SessionKey, Session> sessions = new HashMap<>();
 
-    private record Key(InetAddress client, int token) {}
+    private record SessionKey(InetAddress client, int token) {}
 
-    /** Opens nothing. */
+    /** Creates an idle instance. The suppliers are read at the start of each measurement. */
     public FirewallProbes(Supplier<HoldfastConfig> config, Supplier<Optional<SwarmSnapshot>> swarm) {
         this.config = config;
         this.swarm = swarm;
     }
 
-    /** Measures both directions to each host in {@code status --all}. Blocks for some seconds. */
-    public Report measure(ClusterReport all, Peers peers) {
-        return new Measurement(plan(), peers).run(all);
+    /** Tests both directions between this host and every other host of the cluster. Blocks for a few seconds. */
+    public Report measure(ClusterReport cluster, Peers peers) {
+        return new Measurement(plan(), peers).run(cluster);
     }
 
-    /** Answers another agent. */
+    /** Handles one round of another agent's measurement. */
     public synchronized PeerReply answer(PeerRequest.Probe request) {
         InetAddress from = AdvertiseAddress.literal(request.from());
         InetAddress to = AdvertiseAddress.literal(request.to());
         if (from == null || to == null) {
             return refused("bad-request");
         }
-        Key key = new Key(from, request.token());
+        SessionKey key = new SessionKey(from, request.token());
         try {
             Session session = sessions.get(key);
             if (session == null) {
@@ -93,18 +98,12 @@ public final class FirewallProbes {
                 if (!plan.isOwn(FirewallProbePlan.ip(to))) {
                     return OTHER_HOST;
                 }
-                int link = plan.ifindexOfPeer(FirewallProbePlan.ip(from));
-                InetAddress client = FirewallProbePlan.scoped(FirewallProbePlan.ip(from), link);
+                int ifindex = plan.ifindexOfPeer(FirewallProbePlan.ip(from));
+                InetAddress client = FirewallProbePlan.scoped(FirewallProbePlan.ip(from), ifindex);
                 if (!plan.allows(client)) {
                     return refused("unknown-host");
                 }
-                Map<RequiredTraffic, ProbePacket> packets = plan.packets(to, client);
-                packets.keySet().removeIf(traffic -> !request.wanted().contains(traffic.id()));
-                session = new Session(key.token(), packets);
-                sessions.put(key, session);
-                CompletableFuture.delayedExecutor(
-                                LIFETIME.toMillis(), TimeUnit.MILLISECONDS, Thread::startVirtualThread)
-                        .execute(() -> end(key));
+                session = openSession(key, plan.packets(to, client), request.wanted());
             }
             session.send(request.wanted()::contains);
             return session.report();
@@ -113,11 +112,21 @@ public final class FirewallProbes {
         }
     }
 
+    private Session openSession(SessionKey key, Map<RequiredTraffic, ProbePacket> packets, List<String> requestedIds) {
+        packets.keySet().removeIf(traffic -> !requestedIds.contains(traffic.id()));
+        Session session = new Session(key.token(), packets);
+        sessions.put(key, session);
+        CompletableFuture.delayedExecutor(
+                        SESSION_LIFETIME.toMillis(), TimeUnit.MILLISECONDS, Thread::startVirtualThread)
+                .execute(() -> closeSession(key));
+        return session;
+    }
+
     private static PeerReply refused(String reason) {
         return new PeerReply.Refused(reason, "");
     }
 
-    private synchronized void end(Key key) {
+    private synchronized void closeSession(SessionKey key) {
         Objects.requireNonNull(sessions.remove(key)).close();
     }
 
@@ -125,24 +134,34 @@ public final class FirewallProbes {
         return new FirewallProbePlan(config.get(), swarm.get(), NetworkScan.networkCards());
     }
 
-    /** What did not arrive, and what could not be measured. */
+    /**
+     * The result of a measurement.
+     *
+     * @param lost the test packets that did not arrive
+     * @param unmeasured descriptions of the traffic that could not be tested, each with its reason
+     */
     public record Report(List<Lost> lost, List<String> unmeasured) {}
 
     /**
      * A packet that did not arrive.
      *
-     * @param address of the other host
+     * @param from the sender's host name
+     * @param to the receiver's host name
+     * @param address the other host's address
      * @param inbound whether this host was the receiver
      * @param atSender whether the sender's own firewall dropped it
      */
     record Lost(RequiredTraffic traffic, String from, String to, String address, boolean inbound, boolean atSender) {}
 
-    /** One host's side of a measurement. Both hosts derive the marks of their packets from the same token. */
+    /**
+     * One host's sockets during a measurement. Both hosts derive the same marker for each test packet from a shared
+     * random token, which distinguishes test packets from real traffic.
+     */
     private static final class Session implements AutoCloseable {
         private final int token;
         private final Map<RequiredTraffic, ProbePacket> packets;
         private final Map<RequiredTraffic, ProbePacket.Listener> listeners = new HashMap<>();
-        private final Map<RequiredTraffic, Integer> errors = new HashMap<>();
+        private final Map<RequiredTraffic, Integer> sendErrnos = new HashMap<>();
         private int rounds;
 
         /** Starts listening. */
@@ -150,7 +169,7 @@ public final class FirewallProbes {
             this.token = token;
             this.packets = packets;
             try {
-                packets.forEach((traffic, packet) -> listeners.put(traffic, packet.listen(mark(traffic))));
+                packets.forEach((traffic, packet) -> listeners.put(traffic, packet.listen(marker(traffic))));
             } catch (SystemCallException e) {
                 close();
                 throw e;
@@ -162,7 +181,7 @@ public final class FirewallProbes {
             if (rounds++ < TRIES) {
                 packets.forEach((traffic, packet) -> {
                     if (wanted.test(traffic.id())) {
-                        errors.put(traffic, packet.send(mark(traffic)));
+                        sendErrnos.put(traffic, packet.send(marker(traffic)));
                     }
                 });
             }
@@ -170,12 +189,14 @@ public final class FirewallProbes {
 
         Probed report() {
             return new Probed(listeners.entrySet().stream()
-                    .map(each -> new Probed.Packet(
-                            each.getKey().id(), each.getValue().arrived(), errors.getOrDefault(each.getKey(), 0)))
+                    .map(entry -> new Probed.Packet(
+                            entry.getKey().id(),
+                            entry.getValue().arrived(),
+                            sendErrnos.getOrDefault(entry.getKey(), 0)))
                     .toList());
         }
 
-        private int mark(RequiredTraffic traffic) {
+        private int marker(RequiredTraffic traffic) {
             return token + traffic.id().hashCode();
         }
 
@@ -185,9 +206,13 @@ public final class FirewallProbes {
         }
     }
 
-    /** The asking side: one measurement with all other hosts at once. */
+    /** The measuring side, which tests all other hosts concurrently. */
     private static final class Measurement {
         private static final int MAX_ADDRESSES = 16;
+        private static final int TOKEN_BOUND = 1_000_000_000;
+        private static final long FIRST_WAIT_MILLIS = 50;
+        /** Later rounds wait longer, because Wi-Fi delays multicast by a few beacon intervals. */
+        private static final long WAIT_INCREMENT_MILLIS = 300;
 
         private final FirewallProbePlan plan;
         private final Peers peers;
@@ -200,13 +225,13 @@ public final class FirewallProbes {
             this.peers = peers;
         }
 
-        Report run(ClusterReport all) {
+        Report run(ClusterReport cluster) {
             List<InstanceSpec> specs = plan.config().vrrp().specs();
             if (peers.hosts().off()) {
                 return new Report(
                         List.of(), List.of("packets between the hosts: this agent has no token; see: holdfast status"));
             }
-            // The status lists no link-local addresses, so each agent is asked for each of them.
+            // The status does not show which host has a link-local address, so every agent is tried for each.
             List<InetAddress> linkLocal = specs.stream()
                     .flatMap(spec -> FirewallProbePlan.peers(spec).stream()
                             .map(peer -> FirewallProbePlan.scoped(peer, plan.ifindex(spec))))
@@ -214,30 +239,35 @@ public final class FirewallProbes {
                     .distinct()
                     .toList();
             try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-                // Include hosts that sent no status: a small answer may pass where a large one does not.
-                all.others().forEach(agent -> {
+                // Hosts that sent no status are included, because with an MTU problem small replies still arrive.
+                cluster.others().forEach(agent -> {
                     String name = agent.name();
                     threads.execute(() -> measureHost(name, addresses(agent)));
                     linkLocal.forEach(peer -> threads.execute(() -> measureHost(name, List.of(peer))));
                 });
             }
             if (unmeasured.isEmpty()) {
-                specs.stream()
-                        .filter(spec -> !measured.contains(
-                                key(RequiredTraffic.adverts(spec), plan.ifindex(spec), spec.family())))
-                        .forEach(spec -> unmeasured.add(RequiredTraffic.adverts(spec)
-                                        .text() + " on " + spec.interfaceName() + ": no other agent is known there"));
-                if (!plan.swarmTraffic().stream().allMatch(traffic -> measured.contains(traffic.id()))) {
-                    unmeasured.add("the Swarm's ports: no other agent is known in its network");
-                }
+                reportUntestedTraffic(specs);
             }
             return new Report(
                     lost.stream().sorted(Comparator.comparing(Lost::address)).toList(), List.copyOf(unmeasured));
         }
 
+        private void reportUntestedTraffic(List<InstanceSpec> specs) {
+            for (InstanceSpec spec : specs) {
+                RequiredTraffic adverts = RequiredTraffic.adverts(spec);
+                if (!measured.contains(deduplicationKey(adverts, plan.ifindex(spec), spec.family()))) {
+                    unmeasured.add(adverts.text() + " on " + spec.interfaceName() + ": no other agent is known there");
+                }
+            }
+            if (!plan.swarmTraffic().stream().allMatch(traffic -> measured.contains(traffic.id()))) {
+                unmeasured.add("the Swarm's ports: no other agent is known in its network");
+            }
+        }
+
         private List<InetAddress> addresses(ClusterReport.Agent agent) {
             return agent.addresses().stream()
-                    // A scope names an interface of the other host.
+                    // Drop the IPv6 scope, which refers to an interface of the other host.
                     .flatMap(text -> Stream.ofNullable(AdvertiseAddress.literal(text.replaceFirst("%.*", ""))))
                     .filter(plan::allows)
                     .limit(MAX_ADDRESSES)
@@ -245,12 +275,12 @@ public final class FirewallProbes {
         }
 
         /** A port is measured once for each host, VRRP once for each interface and family. */
-        private static String key(RequiredTraffic traffic, int ifindex, IpFamily family) {
-            return traffic.port() == 0 ? traffic.id() + " " + ifindex + " " + family : traffic.id();
+        private static String deduplicationKey(RequiredTraffic traffic, int ifindex, IpFamily family) {
+            return traffic.isVrrp() ? traffic.id() + " " + ifindex + " " + family : traffic.id();
         }
 
-        private static String key(RequiredTraffic traffic, ProbePacket packet) {
-            return key(traffic, packet.ifindex(), packet.remote().family());
+        private static String deduplicationKey(RequiredTraffic traffic, ProbePacket packet) {
+            return deduplicationKey(traffic, packet.ifindex(), packet.remote().family());
         }
 
         private void measureHost(String name, List<InetAddress> addresses) {
@@ -262,7 +292,8 @@ public final class FirewallProbes {
                 try {
                     InetAddress local = plan.source(remote);
                     Map<RequiredTraffic, ProbePacket> packets = plan.packets(local, remote);
-                    packets.entrySet().removeIf(each -> !tried.add(key(each.getKey(), each.getValue())));
+                    packets.entrySet()
+                            .removeIf(entry -> !tried.add(deduplicationKey(entry.getKey(), entry.getValue())));
                     if (!packets.isEmpty()) {
                         exchange(name, local, remote, packets);
                     }
@@ -277,18 +308,20 @@ public final class FirewallProbes {
             }
         }
 
+        /** Runs rounds with one host until every packet has arrived in both directions or the attempts are used up. */
         private void exchange(
                 String name, InetAddress local, InetAddress remote, Map<RequiredTraffic, ProbePacket> packets)
                 throws IOException, InterruptedException {
-            int token = ThreadLocalRandom.current().nextInt(1_000_000_000);
-            List<String> ids = new ArrayList<>(
+            int token = ThreadLocalRandom.current().nextInt(TOKEN_BOUND);
+            List<String> pendingIds = new ArrayList<>(
                     packets.keySet().stream().map(RequiredTraffic::id).toList());
             try (Session session = new Session(token, packets)) {
                 for (int round = 0; ; round++) {
-                    Probed ours = session.report();
-                    List<String> wanted =
-                            ids.stream().filter(id -> !arrived(ours, id)).toList();
-                    PeerReply answer = peers.ask(
+                    Probed localReport = session.report();
+                    List<String> wanted = pendingIds.stream()
+                            .filter(id -> !hasArrived(localReport, id))
+                            .toList();
+                    PeerReply reply = peers.ask(
                             name,
                             new PeerRequest.Probe(
                                     FirewallProbePlan.ip(local).toString(),
@@ -296,56 +329,62 @@ public final class FirewallProbes {
                                     token,
                                     round,
                                     wanted),
-                            TIMEOUT);
-                    if (answer.equals(OTHER_HOST) && remote.isLinkLocalAddress()) {
+                            REQUEST_TIMEOUT);
+                    if (reply.equals(OTHER_HOST) && remote.isLinkLocalAddress()) {
                         return;
                     }
-                    if (!(answer instanceof Probed theirs)) {
-                        throw new IOException(answer.objection());
+                    if (!(reply instanceof Probed remoteReport)) {
+                        throw new IOException(reply.objection());
                     }
-                    ids.removeIf(id -> find(theirs, id).isEmpty() || (arrived(ours, id) && arrived(theirs, id)));
-                    if (ids.isEmpty() || round == TRIES) {
-                        compare(name, FirewallProbePlan.ip(remote).toString(), packets, session.report(), theirs);
+                    pendingIds.removeIf(id -> find(remoteReport, id).isEmpty()
+                            || (hasArrived(localReport, id) && hasArrived(remoteReport, id)));
+                    if (pendingIds.isEmpty() || round == TRIES) {
+                        recordResults(
+                                name, FirewallProbePlan.ip(remote).toString(), packets, session.report(), remoteReport);
                         return;
                     }
-                    session.send(id -> ids.contains(id) && !arrived(theirs, id));
-                    // Wi-Fi delays multicast by a few beacon intervals.
-                    Thread.sleep(50 + 300L * round);
+                    session.send(id -> pendingIds.contains(id) && !hasArrived(remoteReport, id));
+                    Thread.sleep(FIRST_WAIT_MILLIS + WAIT_INCREMENT_MILLIS * round);
                 }
             }
         }
 
-        private void compare(
-                String other, String address, Map<RequiredTraffic, ProbePacket> packets, Probed ours, Probed theirs) {
+        private void recordResults(
+                String remoteName,
+                String address,
+                Map<RequiredTraffic, ProbePacket> packets,
+                Probed localReport,
+                Probed remoteReport) {
             packets.forEach((traffic, packet) -> {
-                if (find(theirs, traffic.id()).isEmpty()) {
-                    unmeasured.add(traffic.text() + ": " + other + " does not expect them at " + address);
+                if (find(remoteReport, traffic.id()).isEmpty()) {
+                    unmeasured.add(traffic.text() + ": " + remoteName + " does not expect them at " + address);
                     return;
                 }
-                measured.add(key(traffic, packet));
+                measured.add(deduplicationKey(traffic, packet));
                 for (boolean inbound : List.of(true, false)) {
-                    String from = inbound ? other : plan.config().node();
-                    String to = inbound ? plan.config().node() : other;
-                    Probed receiver = inbound ? ours : theirs;
-                    // Do not report a large packet if the small one is lost too.
-                    if (arrived(receiver, traffic.id())
-                            || (traffic.large()
-                                    && !arrived(receiver, traffic.id().replace("large", "")))) {
+                    String from = inbound ? remoteName : plan.config().node();
+                    String to = inbound ? plan.config().node() : remoteName;
+                    Probed receiver = inbound ? localReport : remoteReport;
+                    // The loss of a large packet is worth reporting only if the small one arrived.
+                    boolean smallPacketLost = traffic.large()
+                            && !hasArrived(receiver, traffic.withLarge(false).id());
+                    if (hasArrived(receiver, traffic.id()) || smallPacketLost) {
                         continue;
                     }
-                    int error = find(inbound ? theirs : ours, traffic.id())
+                    int errno = find(inbound ? remoteReport : localReport, traffic.id())
                             .map(Probed.Packet::error)
                             .orElse(0);
-                    if (error == 0 || Errno.EPERM.is(error) || Errno.ENOBUFS.is(error)) {
-                        lost.add(new Lost(traffic, from, to, address, inbound, Errno.EPERM.is(error)));
+                    // Linux fails a send with EPERM if the local firewall drops the packet.
+                    if (errno == 0 || Errno.EPERM.is(errno) || Errno.ENOBUFS.is(errno)) {
+                        lost.add(new Lost(traffic, from, to, address, inbound, Errno.EPERM.is(errno)));
                     } else {
-                        unmeasured.add(traffic.text() + ": " + from + " can't send them: " + Errno.describe(error));
+                        unmeasured.add(traffic.text() + ": " + from + " can't send them: " + Errno.describe(errno));
                     }
                 }
             });
         }
 
-        private static boolean arrived(Probed report, String id) {
+        private static boolean hasArrived(Probed report, String id) {
             return find(report, id).filter(Probed.Packet::arrived).isPresent();
         }
 

@@ -20,20 +20,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads facts about this host from files, processes and tools. Changes nothing. */
+/** Gives {@link Doctor} read-only access to this host: files, {@code /proc}, and the output of system tools. */
 final class HostFacts {
     private static final Duration TOOL_TIMEOUT = Duration.ofSeconds(10);
     private static final Path PROC = Path.of("/proc");
     private static final Path NETWORKD = Path.of("/run/systemd/netif/links");
+    private static final String EFFECTIVE_CAPABILITIES = "CapEff:";
 
-    /** What could not be checked, and why. */
-    private final List<String> unseen;
+    /** The caller's list, to which a note is added for everything that cannot be inspected. */
+    private final List<String> skipped;
 
-    HostFacts(List<String> unseen) {
-        this.unseen = unseen;
+    HostFacts(List<String> skipped) {
+        this.skipped = skipped;
     }
 
-    /** The text of a file; empty if it is not there or can't be read. */
+    /** Returns the content of a file, or empty if the file is missing or unreadable. */
     static Optional<String> text(Path file) {
         try {
             return Optional.of(Files.readString(file, StandardCharsets.ISO_8859_1));
@@ -42,16 +43,16 @@ final class HostFacts {
         }
     }
 
-    /** Whether the file grants any of these. */
-    static boolean permits(Path file, Set<PosixFilePermission> any) {
+    /** Returns whether the file has any of the permissions; false if they cannot be read. */
+    static boolean permits(Path file, Set<PosixFilePermission> permissions) {
         try {
-            return Files.getPosixFilePermissions(file).stream().anyMatch(any::contains);
+            return Files.getPosixFilePermissions(file).stream().anyMatch(permissions::contains);
         } catch (IOException | UnsupportedOperationException e) {
             return false;
         }
     }
 
-    /** A kernel setting, by its sysctl(8) name. */
+    /** Returns the value of a kernel setting, given its sysctl(8) name. */
     static Optional<String> sysctl(String name) {
         // The path has a slash for each dot of the name, and a dot for each slash.
         String path =
@@ -59,20 +60,21 @@ final class HostFacts {
         return text(Path.of("/proc/sys", path)).map(String::strip);
     }
 
-    /** This process's effective capabilities. */
+    /** Returns this process's effective capabilities as a bit set. */
     OptionalLong capabilities() {
-        Optional<String> set = text(PROC.resolve("self/status"))
+        Optional<String> statusLine = text(PROC.resolve("self/status"))
                 .flatMap(status -> status.lines()
-                        .filter(line -> line.startsWith("CapEff:"))
+                        .filter(line -> line.startsWith(EFFECTIVE_CAPABILITIES))
                         .findFirst());
-        if (set.isEmpty()) {
-            unseen.add("capabilities: /proc/self/status does not list them");
+        if (statusLine.isEmpty()) {
+            skipped.add("capabilities: /proc/self/status does not list them");
             return OptionalLong.empty();
         }
-        return OptionalLong.of(Long.parseUnsignedLong(set.get().substring(7).strip(), 16));
+        String hex = statusLine.get().substring(EFFECTIVE_CAPABILITIES.length()).strip();
+        return OptionalLong.of(Long.parseUnsignedLong(hex, 16));
     }
 
-    /** What a program prints; empty if it is missing or fails. */
+    /** Runs a program and returns its output, or empty if the program is missing, fails or times out. */
     Optional<String> tool(String... command) throws InterruptedException {
         try {
             Path out = Files.createTempFile("holdfast-doctor", "");
@@ -86,12 +88,12 @@ final class HostFacts {
                     return Optional.of(Files.readString(out));
                 }
                 process.destroyForcibly();
-                unseen.add(String.join(" ", command) + ": fails");
+                skipped.add(String.join(" ", command) + ": fails");
             } finally {
                 Files.delete(out);
             }
         } catch (IOException e) {
-            unseen.add(String.join(" ", command) + ": can't be run here");
+            skipped.add(String.join(" ", command) + ": can't be run here");
         }
         return Optional.empty();
     }
@@ -116,27 +118,29 @@ final class HostFacts {
     /** The text of an interface's state file, and of its .network file with drop-ins. */
     record Networkd(String link, String network) {}
 
-    /** The virtual routers of each keepalived in this network namespace. */
+    /** Returns the VRRP instances of every keepalived process in this network namespace. */
     List<InstanceSpec> keepalived() {
         Set<Path> files = new LinkedHashSet<>();
         try (Stream<Path> processes = Files.list(PROC)) {
-            processes
-                    .filter(process -> text(process.resolve("comm"))
-                            .filter(comm -> comm.strip().equals("keepalived"))
-                            .isPresent())
-                    .filter(process ->
-                            isInOwnNetworkNamespace(process.getFileName().toString()))
-                    .forEach(process -> files.add(
-                            configuration(text(process.resolve("cmdline")).orElse(""))));
+            for (Path process : processes.filter(HostFacts::isLocalKeepalived).toList()) {
+                files.add(configuration(text(process.resolve("cmdline")).orElse("")));
+            }
         } catch (IOException e) {
-            unseen.add("processes: " + e.getMessage());
+            skipped.add("processes: " + e.getMessage());
         }
-        return routersOf(files);
+        return loadKeepalivedInstances(files);
     }
 
-    /** The virtual routers of a keepalived that systemd starts at the next boot. */
+    private static boolean isLocalKeepalived(Path process) {
+        boolean isKeepalived = text(process.resolve("comm"))
+                .filter(name -> name.strip().equals("keepalived"))
+                .isPresent();
+        return isKeepalived && isInOwnNetworkNamespace(process.getFileName().toString());
+    }
+
+    /** Returns the VRRP instances of the keepalived that systemd will start at the next boot, if any. */
     List<InstanceSpec> keepalivedAfterBoot() throws InterruptedException {
-        // It fails for a unit that is missing or disabled, and that is no gap in the checks.
+        // systemctl fails for a missing or disabled unit. That is not a skipped check, so the note is discarded.
         if (new HostFacts(new ArrayList<>())
                 .tool("systemctl", "is-enabled", "keepalived")
                 .isEmpty()) {
@@ -145,11 +149,12 @@ final class HostFacts {
         String options = text(Path.of("/etc/default/keepalived"))
                 .or(() -> text(Path.of("/etc/sysconfig/keepalived")))
                 .orElse("");
+        // Drop comments and quotes, and separate the words with NUL as in /proc/PID/cmdline.
         Path file = configuration(options.replaceAll("#.*|[\\s\"']+", "\0"));
-        return Files.exists(file) ? routersOf(Set.of(file)) : List.of();
+        return Files.exists(file) ? loadKeepalivedInstances(Set.of(file)) : List.of();
     }
 
-    private List<InstanceSpec> routersOf(Set<Path> files) {
+    private List<InstanceSpec> loadKeepalivedInstances(Set<Path> files) {
         List<InstanceSpec> specs = new ArrayList<>();
         for (Path file : files) {
             try {
@@ -158,7 +163,7 @@ final class HostFacts {
                         .vrrp()
                         .specs());
             } catch (ConfigException e) {
-                unseen.add("the keepalived of this host: its configuration " + file + " can't be read");
+                skipped.add("the keepalived of this host: its configuration " + file + " can't be read");
             }
         }
         return specs;
@@ -179,9 +184,9 @@ final class HostFacts {
         return Path.of("/etc/keepalived/keepalived.conf");
     }
 
-    private static boolean isInOwnNetworkNamespace(String process) {
+    private static boolean isInOwnNetworkNamespace(String pid) {
         try {
-            return Files.readSymbolicLink(PROC.resolve(process + "/ns/net"))
+            return Files.readSymbolicLink(PROC.resolve(pid + "/ns/net"))
                     .equals(Files.readSymbolicLink(PROC.resolve("self/ns/net")));
         } catch (IOException e) {
             return false;

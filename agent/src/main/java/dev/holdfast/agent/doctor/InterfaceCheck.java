@@ -17,38 +17,40 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks an instance's network interface: link, prefix, bridge or bond, and Wi-Fi. */
+/** The {@link Doctor}'s checks of a VRRP instance's network interface: link, subnet, bridge or bond, and Wi-Fi. */
 final class InterfaceCheck {
-    private static final int IPV6_HOST = 128;
+    private static final int IPV6_HOST_PREFIX_LENGTH = 128;
+    private static final int WIFI_DOWN_TIMER_ADVERTS = 8;
 
     private InterfaceCheck() {}
 
     /**
-     * What is wrong with the instance's interface.
+     * Checks that the interface exists, is up, has a link, and is in the subnet of each virtual address.
      *
-     * @param virtual the virtual addresses of all instances; they do not count as the host's own
+     * @param virtualAddresses the virtual addresses of all instances; they do not count as the host's own
      */
-    static List<Finding> card(InstanceSpec spec, List<InterfaceInfo> cards, Set<IpAddress> virtual, ConfigFix fix) {
+    static List<Finding> card(
+            InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses, ConfigFix fix) {
         String name = spec.interfaceName();
         Optional<InterfaceInfo> found =
-                cards.stream().filter(card -> card.name().equals(name)).findFirst();
+                interfaces.stream().filter(nic -> nic.name().equals(name)).findFirst();
         if (found.isEmpty()) {
-            String others = cards.stream().map(InterfaceInfo::name).collect(Collectors.joining(", "));
+            String available = interfaces.stream().map(InterfaceInfo::name).collect(Collectors.joining(", "));
             return List.of(new Finding(
                     Code.INTERFACE_MISSING,
                     name,
-                    spec.name() + ": this host has no interface " + name + "; it has " + others,
+                    spec.name() + ": this host has no interface " + name + "; it has " + available,
                     "ip link show   # then set the key interface of " + spec.name()));
         }
-        InterfaceInfo card = found.get();
-        if (!card.up()) {
+        InterfaceInfo nic = found.get();
+        if (!nic.up()) {
             return List.of(new Finding(
                     Code.INTERFACE_DOWN,
                     name,
                     spec.name() + ": the interface " + name + " is down",
                     "ip link set " + name + " up"));
         }
-        if (!card.carrier()) {
+        if (!nic.carrier()) {
             return List.of(new Finding(
                     Code.NO_CARRIER,
                     name,
@@ -58,98 +60,105 @@ final class InterfaceCheck {
         List<Finding> findings = new ArrayList<>();
         for (VipAddress vip : spec.addresses()) {
             if (spec.deviceOf(vip).equals(name)) {
-                prefix(spec, vip, card, virtual, fix).ifPresent(findings::add);
+                checkPrefix(spec, vip, nic, virtualAddresses, fix).ifPresent(findings::add);
             }
         }
         return List.copyOf(findings);
     }
 
-    private static Optional<Finding> prefix(
-            InstanceSpec spec, VipAddress vip, InterfaceInfo card, Set<IpAddress> virtual, ConfigFix fix) {
-        List<VipAddress> sameSubnet = card.addresses().stream()
-                .filter(address -> !virtual.contains(address.address()))
+    private static Optional<Finding> checkPrefix(
+            InstanceSpec spec, VipAddress vip, InterfaceInfo nic, Set<IpAddress> virtualAddresses, ConfigFix fix) {
+        List<VipAddress> sameSubnet = nic.addresses().stream()
+                .filter(address -> !virtualAddresses.contains(address.address()))
                 .filter(address -> address.networkContains(vip.address()))
                 .toList();
-        // Such an address has no network: it is routed to the host, as a cloud's floating address is.
-        boolean single = vip.prefixLength() == vip.address().family().addressBytes() * 8;
-        if (sameSubnet.isEmpty()) {
-            return single || vip.address().isLinkLocal()
-                    ? Optional.empty()
-                    : Optional.of(new Finding(
-                            Code.NO_ADDRESS_IN_PREFIX,
-                            spec.name(),
-                            spec.name() + ": " + card.name() + " has no address of its own in the network of " + vip,
-                            "ip address add ADDRESS/" + vip.prefixLength() + " dev " + card.name()));
-        }
-        boolean fits = single || sameSubnet.stream().anyMatch(address -> address.prefixLength() == vip.prefixLength());
-        if (fits) {
+        // A /32 or /128 needs no subnet: it is routed to the host, like a cloud provider's floating address.
+        boolean isHostRoute = vip.prefixLength() == vip.address().family().addressBytes() * Byte.SIZE;
+        if (isHostRoute) {
             return Optional.empty();
         }
-        VipAddress own = sameSubnet.getFirst();
+        if (sameSubnet.isEmpty()) {
+            if (vip.address().isLinkLocal()) {
+                return Optional.empty();
+            }
+            return Optional.of(new Finding(
+                    Code.NO_ADDRESS_IN_PREFIX,
+                    spec.name(),
+                    spec.name() + ": " + nic.name() + " has no address of its own in the network of " + vip,
+                    "ip address add ADDRESS/" + vip.prefixLength() + " dev " + nic.name()));
+        }
+        if (sameSubnet.stream().anyMatch(address -> address.prefixLength() == vip.prefixLength())) {
+            return Optional.empty();
+        }
+        VipAddress ownAddress = sameSubnet.getFirst();
         return Optional.of(new Finding(
                 Code.PREFIX_MISMATCH,
                 spec.name(),
-                spec.name() + ": the virtual address is " + vip + ", and " + card.name() + " has " + own
+                spec.name() + ": the virtual address is " + vip + ", and " + nic.name() + " has " + ownAddress
                         + ", with a different prefix length",
-                fix.edit("write " + vip.address() + "/" + own.prefixLength())));
+                fix.edit("write " + vip.address() + "/" + ownAddress.prefixLength())));
     }
 
-    /** What the virtual addresses do to other programs on this host. */
+    /**
+     * Checks whether a virtual address disturbs other programs: an IPv4 address by being the source of outgoing
+     * connections, or an IPv6 address by leaking its short lifetime into router advertisements.
+     */
     static List<Finding> sideEffects(
-            InstanceSpec spec, List<InterfaceInfo> cards, Set<IpAddress> virtual, ConfigFix fix) {
+            InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses, ConfigFix fix) {
         if (spec.priority() == RouterSettings.OWNER_PRIORITY) {
-            // The addresses are the host's own.
+            // At priority 255, the virtual addresses are the host's permanent ones.
             return List.of();
         }
         List<Finding> findings = new ArrayList<>();
         for (VipAddress vip : Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
                 .toList()) {
             String device = spec.deviceOf(vip);
-            // In the kernel's order. Over IPv4, the first address of a subnet is the source.
-            List<IpAddress> subnet = cards.stream()
-                    .filter(card -> card.name().equals(device))
-                    .flatMap(card -> card.addresses().stream())
+            // The list is in the kernel's order. For IPv4, the kernel uses a subnet's first address as the source.
+            List<IpAddress> subnet = interfaces.stream()
+                    .filter(nic -> nic.name().equals(device))
+                    .flatMap(nic -> nic.addresses().stream())
                     .filter(other -> other.prefixLength() == vip.prefixLength() && vip.networkContains(other.address()))
                     .map(VipAddress::address)
                     .toList();
-            Optional<IpAddress> own = subnet.stream()
-                    .filter(address -> !virtual.contains(address))
+            Optional<IpAddress> ownAddress = subnet.stream()
+                    .filter(address -> !virtualAddresses.contains(address))
                     .findFirst();
             if (vip.address().family() == IpFamily.IPV4) {
-                own.filter(_ -> subnet.getFirst().equals(vip.address()))
-                        .ifPresent(address -> findings.add(isSource(vip, address, device)));
-            } else if (own.isEmpty()
-                    && vip.prefixLength() < IPV6_HOST
+                ownAddress
+                        .filter(_ -> subnet.getFirst().equals(vip.address()))
+                        .ifPresent(address -> findings.add(vipIsSourceFinding(vip, address, device)));
+            } else if (ownAddress.isEmpty()
+                    && vip.prefixLength() < IPV6_HOST_PREFIX_LENGTH
                     && !vip.address().isLinkLocal()
                     && !spec.vipLifetime().isZero()) {
-                findings.add(lifetimeAdvertised(spec, vip, fix));
+                findings.add(lifetimeAdvertisedFinding(spec, vip, fix));
             }
         }
         return List.copyOf(findings);
     }
 
-    private static Finding isSource(VipAddress vip, IpAddress own, String device) {
+    private static Finding vipIsSourceFinding(VipAddress vip, IpAddress ownAddress, String device) {
         return new Finding(
                 Code.VIP_IS_SOURCE,
                 vip.address().toString(),
                 "this host's own connections start from the virtual address " + vip.address()
-                        + " and break when it moves, because " + own + " was added to " + device + " after it",
+                        + " and break when it moves, because " + ownAddress + " was added to " + device + " after it",
                 "sysctl -w net/ipv4/conf/" + device + "/promote_secondaries=1 && ip address del " + vip.address() + "/"
                         + vip.prefixLength() + " dev " + device
                         + "   # the agent puts it back at once. As a /32 it is never the source");
     }
 
-    private static Finding lifetimeAdvertised(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
+    private static Finding lifetimeAdvertisedFinding(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
+        String remedy = fix.hocon()
+                ? fix.edit("write vip-lifetime = off in " + spec.name())
+                : "holdfast import " + fix.file() + "   # use the result, with vip-lifetime = off in " + spec.name();
         return new Finding(
                 Code.VIP_LIFETIME_ADVERTISED,
                 vip.address().toString(),
                 spec.name() + ": " + vip + " is the only address of its prefix here, and has a lifetime of "
                         + spec.vipLifetime().toSeconds()
                         + " s. If dnsmasq sends router advertisements for it, clients get that lifetime and keep losing their addresses",
-                fix.hocon()
-                        ? fix.edit("write vip-lifetime = off in " + spec.name())
-                        : "holdfast import " + fix.file() + "   # use the result, with vip-lifetime = off in "
-                                + spec.name());
+                remedy);
     }
 
     /**
@@ -168,14 +177,17 @@ final class InterfaceCheck {
                 .toList();
     }
 
-    /** Access points send multicast only once, and drop frames that have a second MAC address. */
+    /**
+     * Checks an instance on Wi-Fi, where access points do not retransmit multicast and drop frames from a second MAC
+     * address.
+     */
     static List<Finding> wireless(InstanceSpec spec, ConfigFix fix) {
-        String start = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
+        String messagePrefix = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
         if (spec.virtualMac().isPresent()) {
             return List.of(new Finding(
                     Code.WIFI_SETTINGS,
                     spec.interfaceName(),
-                    start + "where a virtual MAC does not work",
+                    messagePrefix + "where a virtual MAC does not work",
                     fix.edit("remove the virtual MAC of " + spec.name())));
         }
         if (spec.transport() instanceof Transport.Multicast
@@ -183,9 +195,9 @@ final class InterfaceCheck {
             return List.of(new Finding(
                     Code.WIFI_SETTINGS,
                     spec.interfaceName(),
-                    start
+                    messagePrefix
                             + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",
-                    fix.command(spec.name(), "down-timer-adverts", 8)));
+                    fix.command(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTS)));
         }
         return List.of();
     }

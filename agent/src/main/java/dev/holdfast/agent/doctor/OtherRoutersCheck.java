@@ -14,32 +14,37 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Checks an instance against other virtual routers: those that are heard, and a keepalived on this host. */
+/**
+ * The {@link Doctor}'s checks for conflicts between a VRRP instance and other routers, both on the network and
+ * in a keepalived on this host.
+ */
 final class OtherRoutersCheck {
     private static final int MAX_VRID = 255;
 
     private OtherRoutersCheck() {}
 
-    /** Whether others use the instance's id for other addresses, or two hosts are MASTER of it. */
-    static List<Finding> adverts(InstanceSpec spec, Collection<ObservedAdvert> heard, ConfigFix fix) {
+    /** Reports routers that use the instance's id for other addresses, and more than one MASTER of the instance. */
+    static List<Finding> adverts(InstanceSpec spec, Collection<ObservedAdvert> adverts, ConfigFix fix) {
         int id = spec.virtualRouterId();
-        Set<IpAddress> own = spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
+        Set<IpAddress> ownAddresses =
+                spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
         List<Finding> findings = new ArrayList<>();
         Set<IpAddress> foreignRouters = new TreeSet<>();
         Set<IpAddress> foreignAddresses = new TreeSet<>();
         Set<IpAddress> masters = new TreeSet<>();
-        for (ObservedAdvert advert : heard) {
+        for (ObservedAdvert advert : adverts) {
             if (advert.virtualRouterId() != id || advert.source().family() != spec.family()) {
                 continue;
             }
-            // In a cloud a hook moves the address, and adverts may have none.
-            boolean same = own.isEmpty()
+            // An empty address list matches any other, because cloud setups move the address with a hook instead.
+            boolean sharesAddresses = ownAddresses.isEmpty()
                     || advert.addresses().isEmpty()
-                    || advert.addresses().stream().anyMatch(own::contains);
-            if (!same) {
+                    || advert.addresses().stream().anyMatch(ownAddresses::contains);
+            if (!sharesAddresses) {
                 foreignRouters.add(advert.source());
                 foreignAddresses.addAll(advert.addresses());
             } else if (advert.priority() > 0) {
+                // Priority 0 is excluded because it marks a MASTER that is resigning.
                 masters.add(advert.source());
             }
         }
@@ -50,7 +55,7 @@ final class OtherRoutersCheck {
                             spec.name(),
                             spec.name() + ": " + joined(foreignRouters) + " uses the virtual router id " + id + " on "
                                     + spec.interfaceName() + " for " + joined(foreignAddresses),
-                            fix.command(spec.name(), "virtual-router-id", nextFreeId(heard, id))
+                            fix.command(spec.name(), "virtual-router-id", nextFreeId(adverts, id))
                                     + "   # on all hosts; stop the BACKUPs first and start them last, or two hosts hold the address"));
         }
         if (masters.size() > 1) {
@@ -69,9 +74,10 @@ final class OtherRoutersCheck {
         return addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
     }
 
-    /** The first unused id after the taken one. */
-    private static int nextFreeId(Collection<ObservedAdvert> heard, int taken) {
-        Set<Integer> used = heard.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
+    /** Returns the first unused virtual router id after {@code taken}, wrapping around. */
+    private static int nextFreeId(Collection<ObservedAdvert> adverts, int taken) {
+        Set<Integer> used =
+                adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
         int candidate = taken;
         do {
             candidate = candidate % MAX_VRID + 1;
@@ -79,12 +85,13 @@ final class OtherRoutersCheck {
         return candidate;
     }
 
-    /** Whether a keepalived that is stopped now will claim the same virtual router or address after a boot. */
-    static List<Finding> keepalivedAfterBoot(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
-        List<IpAddress> own = spec.addresses().stream().map(VipAddress::address).toList();
-        return ofKeepalived.stream()
+    /** Reports a stopped but enabled keepalived that will claim the same virtual router or address after a reboot. */
+    static List<Finding> keepalivedAfterBoot(InstanceSpec spec, List<InstanceSpec> keepalivedInstances) {
+        List<IpAddress> ownAddresses =
+                spec.addresses().stream().map(VipAddress::address).toList();
+        return keepalivedInstances.stream()
                 .filter(other -> isSameRouter(spec, other)
-                        || other.addresses().stream().map(VipAddress::address).anyMatch(own::contains))
+                        || other.addresses().stream().map(VipAddress::address).anyMatch(ownAddresses::contains))
                 .map(other -> new Finding(
                         Code.KEEPALIVED_BESIDE,
                         spec.name(),
@@ -94,15 +101,15 @@ final class OtherRoutersCheck {
                 .toList();
     }
 
-    private static boolean isSameRouter(InstanceSpec one, InstanceSpec other) {
-        return other.interfaceName().equals(one.interfaceName())
-                && other.virtualRouterId() == one.virtualRouterId()
-                && other.family() == one.family();
+    private static boolean isSameRouter(InstanceSpec spec, InstanceSpec other) {
+        return other.interfaceName().equals(spec.interfaceName())
+                && other.virtualRouterId() == spec.virtualRouterId()
+                && other.family() == spec.family();
     }
 
-    /** Whether a keepalived on this host runs the same virtual router. */
-    static List<Finding> keepalived(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
-        return ofKeepalived.stream()
+    /** Reports a keepalived on this host that is running the same virtual router. */
+    static List<Finding> keepalived(InstanceSpec spec, List<InstanceSpec> keepalivedInstances) {
+        return keepalivedInstances.stream()
                 .filter(other -> isSameRouter(spec, other))
                 .map(
                         other -> new Finding(

@@ -5,61 +5,82 @@ import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
- * A kind of packet that must pass between the hosts.
+ * A kind of packet that firewalls must let through between the hosts. {@link FirewallProbes} tests each kind.
  *
- * @param purpose what needs it
- * @param protocol the number of the IP protocol
- * @param port the destination port; 0 for VRRP
+ * @param purpose a description for the user
+ * @param protocol the IP protocol number
+ * @param port the destination port; unused for VRRP, which has no ports
  * @param group the multicast group; empty for unicast
+ * @param large whether the test packet is padded to the MTU, to detect MTU mismatches
  */
-record RequiredTraffic(String purpose, int protocol, int port, String group) {
+record RequiredTraffic(String purpose, int protocol, int port, Optional<String> group, boolean large) {
     static final int OVERLAY_PORT = 4789;
-    static final String LARGE = "large packets of overlay networks";
+    private static final int MANAGER_PORT = 2377;
+    private static final int GOSSIP_PORT = 7946;
 
+    /** Returns the VRRP traffic of an instance. */
     static RequiredTraffic adverts(InstanceSpec spec) {
-        String group = spec.transport() instanceof Transport.Multicast to
-                ? to.group(spec.family()).toString()
-                : "";
-        return new RequiredTraffic("VRRP packets", Linux.IPPROTO_VRRP, 0, group);
+        Optional<String> group = Optional.empty();
+        if (spec.transport() instanceof Transport.Multicast multicast) {
+            group = Optional.of(multicast.group(spec.family()).toString());
+        }
+        return new RequiredTraffic("VRRP packets", Linux.IPPROTO_VRRP, /* port= */ 0, group, /* large= */ false);
     }
 
-    /** The channel's port, if it listens at a matching address. */
-    static List<RequiredTraffic> ofAgents(HoldfastConfig config, Predicate<InetAddress> at) {
-        return Stream.of(config.peers().listen())
-                .filter(listen -> at.test(listen.getAddress()))
-                .map(listen -> new RequiredTraffic("packets between agents", Linux.IPPROTO_TCP, listen.getPort(), ""))
-                .toList();
+    /** Returns the traffic between agents, or nothing if the filter rejects the peer channel's listen address. */
+    static List<RequiredTraffic> ofAgents(HoldfastConfig config, Predicate<InetAddress> addressFilter) {
+        InetSocketAddress listen = config.peers().listen();
+        if (!addressFilter.test(listen.getAddress())) {
+            return List.of();
+        }
+        return List.of(tcp("packets between agents", listen.getPort()));
     }
 
+    /** Returns the traffic of Docker Swarm: cluster management, gossip and overlay networks. */
     static List<RequiredTraffic> ofSwarm(int overlayPort) {
         return List.of(
-                new RequiredTraffic("packets for Swarm managers", Linux.IPPROTO_TCP, 2377, ""),
-                new RequiredTraffic("packets between Swarm nodes", Linux.IPPROTO_TCP, 7946, ""),
-                new RequiredTraffic("packets between Swarm nodes", Linux.IPPROTO_UDP, 7946, ""),
-                new RequiredTraffic("packets of overlay networks", Linux.IPPROTO_UDP, overlayPort, ""),
-                new RequiredTraffic(LARGE, Linux.IPPROTO_UDP, overlayPort, ""));
+                tcp("packets for Swarm managers", MANAGER_PORT),
+                tcp("packets between Swarm nodes", GOSSIP_PORT),
+                udp("packets between Swarm nodes", GOSSIP_PORT),
+                udp("packets of overlay networks", overlayPort),
+                udp("large packets of overlay networks", overlayPort).withLarge(true));
     }
 
-    boolean large() {
-        return purpose.equals(LARGE);
+    static RequiredTraffic tcp(String purpose, int port) {
+        return new RequiredTraffic(purpose, Linux.IPPROTO_TCP, port, Optional.empty(), /* large= */ false);
     }
 
-    /** Identifies this traffic in requests between agents. */
+    static RequiredTraffic udp(String purpose, int port) {
+        return new RequiredTraffic(purpose, Linux.IPPROTO_UDP, port, Optional.empty(), /* large= */ false);
+    }
+
+    RequiredTraffic withLarge(boolean large) {
+        return new RequiredTraffic(purpose, protocol, port, group, large);
+    }
+
+    boolean isVrrp() {
+        return protocol == Linux.IPPROTO_VRRP;
+    }
+
+    /** Returns the key that identifies this traffic in requests between agents. */
     String id() {
-        return protocol + "/" + port + "/" + (large() ? "large" : group);
+        return protocol + "/" + port + "/" + (large ? "large" : group.orElse(""));
     }
 
+    /** Returns "tcp" or "udp". Not meaningful for VRRP. */
     String protocolName() {
         return protocol == Linux.IPPROTO_TCP ? "tcp" : "udp";
     }
 
+    /** Returns a text such as "packets for Swarm managers (2377/tcp)". */
     String text() {
-        String vrrp = "IP protocol 112, " + (group.isEmpty() ? "unicast" : group);
-        return purpose + " (" + (port == 0 ? vrrp : port + "/" + protocolName()) + ")";
+        String details = isVrrp() ? "IP protocol 112, " + group.orElse("unicast") : port + "/" + protocolName();
+        return purpose + " (" + details + ")";
     }
 }

@@ -14,15 +14,18 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Checks the programs that the agent runs. */
+/**
+ * The {@link Doctor}'s checks of tracker scripts and notify hooks. Each must exist, be executable and have an
+ * existing user; if it runs as root, other users must not be able to modify it.
+ */
 final class ScriptCheck {
     private ScriptCheck() {}
 
     /**
-     * A program on this host.
+     * The state of a script's file on this host.
      *
-     * @param writable what other users can change although the program runs as root
-     * @param writers who may change it
+     * @param writable a path through which other users can modify a program that runs as root, if any
+     * @param writers the configured policy on who may modify the program
      */
     record Program(
             Path path,
@@ -31,48 +34,50 @@ final class ScriptCheck {
             Optional<UnsafeScriptPath> writable,
             ScriptWritePolicy writers) {}
 
-    /** Something that the agent runs. */
-    private record Run(String name, Command command, Optional<String> user, ScriptWritePolicy writers) {}
+    /** A configured script or hook. The name is a description for the user. */
+    private record Invocation(String name, Command command, Optional<String> user, ScriptWritePolicy writers) {}
 
-    /** Checks each script and hook, and its user. {@code findings} gets the result of each check. */
+    /** Checks every script and hook and its user, and passes the result of each check to {@code findings}. */
     static void all(HoldfastConfig config, Consumer<List<Finding>> findings) {
         Host host = Host.ofThisHost();
-        Stream<Run> scripts = config.vrrp().scripts().stream()
-                .map(script ->
-                        new Run("the script " + script.name(), script.command(), script.user(), script.writers()));
-        Stream<Run> hooks = Stream.concat(
+        Stream<Invocation> scripts = config.vrrp().scripts().stream()
+                .map(script -> new Invocation(
+                        "the script " + script.name(), script.command(), script.user(), script.writers()));
+        Stream<Invocation> hooks = Stream.concat(
                         config.vrrp().instances().stream().map(instance -> instance.hooks()),
                         config.vrrp().groups().stream().map(group -> group.hooks()))
                 .flatMap(NotifyConfig::all)
-                .map(hook ->
-                        new Run("the hook " + hook.command().program(), hook.command(), hook.user(), hook.writers()));
-        for (Run run : Stream.concat(scripts, hooks).distinct().toList()) {
-            if (run.user().isPresent()) {
-                findings.accept(user(run.name(), run.user().get(), host));
+                .map(hook -> new Invocation(
+                        "the hook " + hook.command().program(), hook.command(), hook.user(), hook.writers()));
+        for (Invocation invocation : Stream.concat(scripts, hooks).distinct().toList()) {
+            if (invocation.user().isPresent()) {
+                findings.accept(checkUser(invocation.name(), invocation.user().get(), host));
             }
-            Path program = run.command().program();
-            boolean folder = host.hasDirectory(program);
-            boolean asRoot = run.user().map(host::countsAsRoot).orElse(true);
+            Path program = invocation.command().program();
+            boolean isDirectory = host.hasDirectory(program);
+            boolean asRoot = invocation.user().map(host::countsAsRoot).orElse(true);
             findings.accept(check(new Program(
                     program,
-                    folder || host.hasFile(program),
-                    folder || host.canExecute(program),
-                    asRoot ? host.findUnsafePath(run.command()) : Optional.empty(),
-                    run.writers())));
+                    isDirectory || host.hasFile(program),
+                    isDirectory || host.canExecute(program),
+                    asRoot ? host.findUnsafePath(invocation.command()) : Optional.empty(),
+                    invocation.writers())));
         }
     }
 
-    private static List<Finding> user(String name, String user, Host host) {
+    private static List<Finding> checkUser(String name, String user, Host host) {
         if (host.hasUser(user)) {
             return List.of();
         }
+        boolean includesGroup = user.contains(":");
+        String remedy = includesGroup
+                ? "getent passwd " + user.replace(":", "; getent group ") + "   # add the one that is missing"
+                : "useradd --system " + user;
         return List.of(new Finding(
                 Code.USER_UNKNOWN,
                 name,
                 name + " is configured to run as " + user + ", a user that this host does not have",
-                user.contains(":")
-                        ? "getent passwd " + user.replace(":", "; getent group ") + "   # add the one that is missing"
-                        : "useradd --system " + user));
+                remedy));
     }
 
     /** Returns the program's first problem, if any. */
@@ -86,8 +91,8 @@ final class ScriptCheck {
                     new Finding(Code.SCRIPT_NOT_EXECUTABLE, path, path + " is not executable", "chmod +x " + path));
         }
         return program.writable().stream()
-                .map(found -> new Finding(
-                        Code.SCRIPT_WRITABLE_BY_OTHERS, path, found.consequence(program.writers()), found.remedy()))
+                .map(unsafe -> new Finding(
+                        Code.SCRIPT_WRITABLE_BY_OTHERS, path, unsafe.consequence(program.writers()), unsafe.remedy()))
                 .toList();
     }
 }

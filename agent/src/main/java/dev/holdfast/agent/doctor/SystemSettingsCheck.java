@@ -11,22 +11,25 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/** Checks the capabilities, kernel settings and systemd-networkd, which affect a virtual router. */
+/**
+ * The {@link Doctor}'s checks of the system settings that VRRP depends on: capabilities, sysctls and
+ * systemd-networkd.
+ */
 final class SystemSettingsCheck {
     private static final Pattern KEEP_CONFIGURATION =
             Pattern.compile("(?m)^\\s*KeepConfiguration\\s*=\\s*(yes|true|on|1|static)\\s*$");
 
-    /** Capabilities by the number of their bit, capabilities(7). */
+    /** The bit number of each required capability; see capabilities(7). */
     private static final Map<String, Integer> REQUIRED_CAPABILITIES = Map.of("CAP_NET_ADMIN", 12, "CAP_NET_RAW", 13);
 
-    private static final int SYS_NICE = 23;
+    private static final int CAP_SYS_NICE_BIT = 23;
 
     private SystemSettingsCheck() {}
 
     /**
      * Reports the capabilities that the agent needs and this process lacks.
      *
-     * @param effective the set of capabilities, a bit each
+     * @param effective the process's effective capabilities as a bit set
      * @param realTime whether the event loop is to be scheduled in real time
      */
     static List<Finding> capabilities(long effective, boolean realTime) {
@@ -37,10 +40,10 @@ final class SystemSettingsCheck {
                         Code.CAPABILITY_MISSING,
                         name,
                         "this process lacks " + name + ", without which the agent can't run",
-                        "sudo holdfast doctor   # in a container: --cap-add " + name.substring(4)));
+                        "sudo holdfast doctor   # in a container: --cap-add " + name.substring("CAP_".length())));
             }
         });
-        if (realTime && (effective >>> SYS_NICE & 1) == 0) {
+        if (realTime && (effective >>> CAP_SYS_NICE_BIT & 1) == 0) {
             findings.add(new Finding(
                     Code.REAL_TIME_REFUSED,
                     "CAP_SYS_NICE",
@@ -52,9 +55,9 @@ final class SystemSettingsCheck {
     }
 
     /**
-     * Settings of the kernel under which a virtual address does not work.
+     * Reports kernel settings that keep a virtual address from working.
      *
-     * @param sysctl the value of a setting, for example of {@code net.ipv4.conf.all.arp_ignore}; empty if there is none
+     * @param sysctl looks up a setting such as {@code net.ipv4.conf.all.arp_ignore}
      */
     static List<Finding> kernel(InstanceSpec spec, Function<String, Optional<String>> sysctl) {
         String name = spec.interfaceName();
@@ -71,9 +74,9 @@ final class SystemSettingsCheck {
                     .toList();
         }
         List<Finding> findings = new ArrayList<>();
-        // The kernel uses the larger of the two values. With 8 it answers no ARP requests.
-        for (String which : List.of("all", nameInKey)) {
-            String key = "net.ipv4.conf." + which + ".arp_ignore";
+        // The kernel uses the larger of the global and the per-interface value; 8 suppresses all ARP replies.
+        for (String scope : List.of("all", nameInKey)) {
+            String key = "net.ipv4.conf." + scope + ".arp_ignore";
             if (sysctl.apply(key).filter("8"::equals).isPresent()) {
                 findings.add(new Finding(
                         Code.KERNEL_SETTING,
@@ -86,7 +89,7 @@ final class SystemSettingsCheck {
     }
 
     /**
-     * Whether systemd-networkd removes addresses that it did not set.
+     * Reports an interface from which systemd-networkd would remove the virtual address when it restarts.
      *
      * @param link the interface's state file, {@code KEY=value} lines
      * @param network the interface's .network file, with drop-ins
@@ -99,17 +102,17 @@ final class SystemSettingsCheck {
             return List.of();
         }
         String name = file.get().substring(file.get().lastIndexOf('/') + 1);
-        String folder = "/etc/systemd/network/" + name + ".d";
+        String dropInDirectory = "/etc/systemd/network/" + name + ".d";
         return List.of(new Finding(
                 Code.NETWORKD_REMOVES_ADDRESS,
                 interfaceName,
                 "systemd-networkd manages " + interfaceName + " by " + file.get()
                         + ", and removes the virtual address whenever it restarts",
-                "mkdir -p " + folder + " && printf '[Network]\\nKeepConfiguration=static\\n' > " + folder
-                        + "/holdfast.conf && networkctl reload"));
+                "mkdir -p " + dropInDirectory + " && printf '[Network]\\nKeepConfiguration=static\\n' > "
+                        + dropInDirectory + "/holdfast.conf && networkctl reload"));
     }
 
-    /** The value of a key among {@code KEY=value} lines. */
+    /** Returns the first non-empty value of the key in text that consists of {@code KEY=value} lines. */
     static Optional<String> value(String lines, String key) {
         return lines.lines()
                 .filter(line -> line.startsWith(key + "="))

@@ -1,4 +1,7 @@
-/** Finds problems of a host and the commands that fix them. It changes nothing on the host. */
+/**
+ * The read-only checks behind {@code holdfast doctor}, which find problems in a host's setup and suggest a
+ * command that fixes each. {@code Doctor} is the entry point.
+ */
 @NullMarked
 package dev.holdfast.agent.doctor;
 

@@ -18,20 +18,26 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A configuration and its secret, checked in temporary files. Nothing is in place before {@link #commit}. */
+/**
+ * A pending change to a configuration file and its secret file, used by {@code init}, {@code join} and
+ * {@code token}. Callers edit the draft, validate it with {@link #check}, and write it with {@link #commit}; the
+ * real files are untouched until then.
+ */
 public final class ConfigDraft implements AutoCloseable {
     private final Path file;
     private final List<Path> temporary = new ArrayList<>();
     private String text;
     private @Nullable ClusterSecret secret;
 
-    /** @param file where the text is to go */
+    /** Creates a draft with the initial {@code text}, to be written to {@code file}. */
     public ConfigDraft(Path file, String text) {
         this.file = file.toAbsolutePath().normalize();
         this.text = text.stripTrailing() + "\n";
     }
 
-    /** {@return whether the file has more than comments, unlike the one in the package} */
+    /**
+     * Returns whether the file exists and contains more than comments, unlike the placeholder that packages install.
+     */
     public static boolean hasSettings(Path file) throws IOException {
         if (!Files.exists(file)) {
             return false;
@@ -41,37 +47,40 @@ public final class ConfigDraft implements AutoCloseable {
         }
     }
 
-    /** {@return where the secret of a configuration goes: holdfast.secret beside holdfast.conf} */
+    /** Returns the secret file of a configuration: {@code holdfast.secret} for {@code holdfast.conf}. */
     public static Path secretFile(Path file) {
         return Path.of(file.toAbsolutePath().normalize().toString().replaceFirst("\\.conf$", "") + ".secret");
     }
 
-    /** Sets a key below {@code holdfast} in a last line, which overrides the rest. It replaces an earlier such line. */
+    /**
+     * Sets a key under {@code holdfast} by appending a line, since the last value wins in HOCON. A line that was
+     * previously appended for the same key is removed.
+     */
     public void set(String key, Object value) {
-        String start = "holdfast." + key + " = ";
+        String assignment = "holdfast." + key + " = ";
         // JSON is valid HOCON.
         String json = JsonCodec.verbatim(value);
-        text = text.replaceAll("(?m)^" + Pattern.quote(start) + ".*[\"\\]]\n", "") + start + json + "\n";
+        text = text.replaceAll("(?m)^" + Pattern.quote(assignment) + ".*[\"\\]]\n", "") + assignment + json + "\n";
     }
 
-    /** Names the secret's file, which {@link #commit} writes. */
+    /** Sets the secret that {@link #commit} writes, and points the configuration at the secret file. */
     public void setSecret(ClusterSecret value) {
         secret = value;
         set("peers.secret.file", secretFile(file).toString());
     }
 
-    /** {@return the configuration} */
+    /** Returns the current text of the configuration. */
     public String text() {
         return text;
     }
 
-    /** Loads the text as if it were in place. That also shows that the folder can be written. */
+    /** Verifies that the target directory is writable, and loads the text as if it were already in the file. */
     public LoadedConfig check() throws IOException, ConfigException {
         var _ = writeBeside(file, text);
         return HoconLoader.ofThisHost().forCheck().load(file, text);
     }
 
-    /** {@return the warnings, except those that come from the files not being written yet} */
+    /** Returns the configuration's warnings, except those caused by the files not having been written yet. */
     public static List<ConfigWarning> warnings(LoadedConfig checked) {
         return checked.warningsOnThisHost().stream()
                 .filter(warning -> !warning.key().endsWith("peers.secret.file"))
@@ -79,7 +88,9 @@ public final class ConfigDraft implements AutoCloseable {
                 .toList();
     }
 
-    /** Puts the files in place, readable by their owner only: URLs and commands may hold passwords. */
+    /**
+     * Replaces each file atomically. Only the owner can read them, because URLs and commands may contain passwords.
+     */
     public void commit() throws IOException {
         Path target = Files.exists(file) ? file.toRealPath() : file;
         Path draft = writeBeside(target, text);

@@ -46,13 +46,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Facts about this host, Docker and the network, and how {@code holdfast init} gathers them. Changes nothing.
+ * A snapshot of this host's network setup and Swarm nodes, from which {@code holdfast init} and {@code join}
+ * derive their defaults. It also scans the network for a virtual address. No method changes anything on the
+ * host.
  *
- * @param hostName its name
- * @param cards its network interfaces
- * @param route its default route
- * @param nodes the names of the Swarm's nodes, managers first; empty if Docker can't list them
- * @param nodeAddresses their addresses, in the same order
+ * @param cards the host's network interfaces
+ * @param nodes the host names of the Swarm's nodes, managers first; empty if Docker cannot list them
+ * @param nodeAddresses the known addresses of those nodes
  */
 public record HostSurvey(
         String hostName,
@@ -60,62 +60,64 @@ public record HostSurvey(
         Optional<DefaultGateway.DefaultRoute> route,
         List<String> nodes,
         List<IpAddress> nodeAddresses) {
-    /** Three adverts at keepalived's default of one each second, plus a margin. */
+    /** How long to listen for VRRP adverts: three of keepalived's default one-second intervals, plus a margin. */
     private static final Duration LISTEN_TIME = Duration.ofMillis(3_200);
 
-    /** Extra time if a host has the address but sent no advert: its interval may be longer. */
+    /** How much longer to listen if the address is in use but no advert arrived, in case the interval is longer. */
     private static final Duration EXTRA_LISTEN_TIME = Duration.ofSeconds(7);
 
     private static final Duration PING_TIMEOUT = Duration.ofMillis(500);
 
     private static final Set<IpAddress> UNSPECIFIED = Set.of(IpAddress.parse("0.0.0.0"), IpAddress.parse("::"));
 
-    /** Copies the lists. */
     public HostSurvey {
         cards = List.copyOf(cards);
         nodes = List.copyOf(nodes);
         nodeAddresses = List.copyOf(nodeAddresses);
     }
 
-    /** Whether one of these addresses is on this host. */
+    /** Returns whether any of the addresses is assigned to an interface of this host. */
     public boolean has(Collection<IpAddress> addresses) {
         return cards.stream()
-                .flatMap(card -> card.addresses().stream())
+                .flatMap(nic -> nic.addresses().stream())
                 .anyMatch(own -> addresses.contains(own.address()));
     }
 
     /**
      * Reads this host's name, interfaces, default route and Swarm nodes.
      *
-     * @param docker where the engine listens
+     * @param docker the address of the Docker daemon
      * @throws EngineException if the kernel does not list its interfaces
      */
     public static HostSurvey collect(URI docker) throws EngineException {
-
         List<SwarmNode> nodes = List.of();
-        if (exists(docker)) {
+        if (mayBeInstalled(docker)) {
             DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(docker));
             nodes = swarmNodes(gateway.observe());
         }
         return of(nodes);
     }
 
-    private static boolean exists(URI docker) {
+    private static boolean mayBeInstalled(URI docker) {
         return !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
     }
 
-    /** {@return the services that Swarm could start without their data} Only a manager with a leader knows them. */
+    /**
+     * Returns findings for services that Swarm could reschedule onto a node that lacks their local data. The list is
+     * empty unless this host is a manager of a Swarm that has a leader.
+     */
     public static List<Finding> dataAtRisk(URI docker) {
-        if (!exists(docker)) {
+        if (!mayBeInstalled(docker)) {
             return List.of();
         }
         EngineClient client = new EngineClient(docker);
         Moment now = HealClock.system().moment();
-        SwarmSnapshot seen = SwarmClassifier.classify(new DockerSwarmGateway(client).observe(), now.nanos());
+        SwarmSnapshot snapshot = SwarmClassifier.classify(new DockerSwarmGateway(client).observe(), now.nanos());
+        if (snapshot.state() != SwarmState.HAS_LEADER) {
+            return List.of();
+        }
         ServiceGateway services = new DockerServiceGateway(client);
-        return seen.state() == SwarmState.HAS_LEADER
-                ? DataFindings.of(seen, Sensors.workload(services), services.containers(), now)
-                : List.of();
+        return DataFindings.of(snapshot, Sensors.workload(services), services.containers(), now);
     }
 
     /** Like {@link #collect}, without the Swarm's nodes. */
@@ -133,16 +135,17 @@ public record HostSurvey(
     }
 
     private static List<SwarmNode> swarmNodes(EngineReplies replies) {
-        return replies.nodes() instanceof ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> nodes)
-                ? nodes.stream()
-                        .filter(node -> !node.hostname().isEmpty())
-                        .sorted(Comparator.comparing((SwarmNode node) -> !node.isManagerByRole())
-                                .thenComparing(SwarmNode::hostname))
-                        .toList()
-                : List.of();
+        if (!(replies.nodes() instanceof ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> nodes))) {
+            return List.of();
+        }
+        Comparator<SwarmNode> managersFirst = Comparator.comparing(node -> !node.isManagerByRole());
+        return nodes.stream()
+                .filter(node -> !node.hostname().isEmpty())
+                .sorted(managersFirst.thenComparing(SwarmNode::hostname))
+                .toList();
     }
 
-    /** A node that has never connected has no address. */
+    /** Returns the node's address, or nothing for a node that has never connected. */
     private static Stream<IpAddress> address(SwarmNode node) {
         try {
             IpAddress address = IpAddress.parse(node.hostAddress());
@@ -153,35 +156,37 @@ public record HostSurvey(
     }
 
     /**
-     * Finds out who has an address, here or in the interface's network. Takes 3 s, or 10 s if a host has it but sends no advert.
+     * Finds the current holder of a virtual address, on this host or in the interface's network. Blocks for about 3
+     * s, or 10 s if the address is in use but not advertised.
      *
-     * @throws InitRefusedException if the interface has no link, or this process may not listen
+     * @throws InitRefusedException if the interface has no link, a Holdfast cluster already holds the address, or
+     *     this process may not open a raw socket
      */
-    public VipHolderToJoin find(IpAddress vip, InterfaceInfo card) throws InitRefusedException, InterruptedException {
+    public VipHolderToJoin find(IpAddress vip, InterfaceInfo nic) throws InitRefusedException, InterruptedException {
         if (has(Set.of(vip))) {
-            return new VipHolderToJoin(holder(vip), Set.of(), false);
+            return new VipHolderToJoin(identifyLocalHolder(vip), Set.of(), false);
         }
-        if (!card.carrier()) {
+        if (!nic.carrier()) {
             throw new InitRefusedException(
                     InitRefusal.NO_LINK,
-                    "can't check whether another host has the address: " + card.name()
+                    "can't check whether another host has the address: " + nic.name()
                             + " has no link; connect it first");
         }
-        if (hasChannel(vip)) {
+        if (isPeerPortOpen(vip)) {
             throw new InitRefusedException(
                     InitRefusal.CLUSTER_RUNS,
                     "Holdfast has " + vip + " on another host. To add this host: sudo holdfast join " + vip);
         }
-        Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN_TIME);
-        if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip, card)) {
-            return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, heard, false);
+        Set<ObservedAdvert> adverts = listenForAdverts(nic, vip.family(), LISTEN_TIME);
+        if (adverts.stream().anyMatch(router -> router.addresses().contains(vip)) || !respondsToPing(vip, nic)) {
+            return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, adverts, false);
         }
         return new VipHolderToJoin(
-                VipHolderToJoin.Here.NOTHING, routersOn(card, vip.family(), EXTRA_LISTEN_TIME), true);
+                VipHolderToJoin.Here.NOTHING, listenForAdverts(nic, vip.family(), EXTRA_LISTEN_TIME), true);
     }
 
-    /** Whether something listens at the channel's port, as an agent with a secret does. */
-    private static boolean hasChannel(IpAddress address) {
+    /** Returns whether the agents' peer port is open at the address, which indicates an agent that has a token. */
+    private static boolean isPeerPortOpen(IpAddress address) {
         try {
             HalfOpenSocket.connect(new InetSocketAddress(address.toInetAddress(), PeersConfig.PORT), PING_TIMEOUT)
                     .close();
@@ -191,8 +196,8 @@ public record HostSurvey(
         }
     }
 
-    private static VipHolderToJoin.Here holder(IpAddress own) {
-        if (hasChannel(own)) {
+    private static VipHolderToJoin.Here identifyLocalHolder(IpAddress own) {
+        if (isPeerPortOpen(own)) {
             return VipHolderToJoin.Here.HOLDFAST;
         }
         boolean keepalived = ProcessHandle.allProcesses()
@@ -201,11 +206,11 @@ public record HostSurvey(
         return keepalived ? VipHolderToJoin.Here.KEEPALIVED : VipHolderToJoin.Here.HOST;
     }
 
-    private static Set<ObservedAdvert> routersOn(InterfaceInfo card, IpFamily family, Duration howLong)
+    private static Set<ObservedAdvert> listenForAdverts(InterfaceInfo nic, IpFamily family, Duration duration)
             throws InitRefusedException, InterruptedException {
         Transport.Multicast defaultMulticast = new Transport.Multicast(Optional.empty());
         try {
-            return NetworkScan.overhear(card.index(), family, Set.of(defaultMulticast.group(family)), howLong);
+            return NetworkScan.overhear(nic.index(), family, Set.of(defaultMulticast.group(family)), duration);
         } catch (EngineException e) {
             throw new InitRefusedException(
                     InitRefusal.CAN_NOT_LISTEN,
@@ -213,23 +218,31 @@ public record HostSurvey(
         }
     }
 
-    /** Also asks for an address outside the subnets of this host, such as a provider's failover address. */
-    private static boolean answers(IpAddress vip, InterfaceInfo card) {
+    /**
+     * Returns whether any host responds at the address. IPv4 uses ARP, which also works for an address outside this
+     * host's subnets, such as a hosting provider's failover address.
+     */
+    private static boolean respondsToPing(IpAddress vip, InterfaceInfo nic) {
         try {
-            return vip.family() == IpFamily.IPV4
-                    ? card.addresses().stream()
-                            .filter(own -> own.address().family() == IpFamily.IPV4)
-                            .findFirst()
-                            .map(own -> ArpPing.macOf(vip, own.address(), routerMacs(vip, own), PING_TIMEOUT)
-                                    .isPresent())
-                            .orElse(false)
-                    : vip.toInetAddress().isReachable((int) PING_TIMEOUT.toMillis());
+            if (vip.family() != IpFamily.IPV4) {
+                return vip.toInetAddress().isReachable((int) PING_TIMEOUT.toMillis());
+            }
+            for (VipAddress own : nic.addresses()) {
+                if (own.address().family() == IpFamily.IPV4) {
+                    return ArpPing.macOf(vip, own.address(), routerMacs(vip, own), PING_TIMEOUT)
+                            .isPresent();
+                }
+            }
+            return false;
         } catch (IOException | UncheckedIOException | SystemCallException e) {
             return false;
         }
     }
 
-    /** A router with proxy ARP answers for every address outside the subnet. */
+    /**
+     * Returns the MAC addresses whose ARP replies must be ignored, because a router with proxy ARP replies for every
+     * address outside the subnet.
+     */
     private static Set<Long> routerMacs(IpAddress vip, VipAddress own) {
         return DefaultGateway.ipv4Routers().stream()
                 .map(router -> IpAddress.of(router.getAddress()))

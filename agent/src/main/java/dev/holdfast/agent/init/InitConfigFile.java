@@ -16,17 +16,16 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The configuration file that {@code holdfast init} writes.
+ * Renders the commented HOCON file that {@code holdfast init} writes, with a single VRRP instance.
  *
- * @param addresses the virtual address, and others of the same virtual router
- * @param interfaceName the network interface
- * @param wireless whether that interface is a Wi-Fi card
- * @param virtualRouterId 1..255
- * @param settings the settings that all hosts of the virtual router share
- * @param priorities by node; a single one is this host's
- * @param peers all hosts' addresses, as far as known
- * @param unicast whether adverts go to each of them
- * @param gateway the default gateway, which healing asks as its witness
+ * @param addresses the requested virtual address, followed by any others of the same virtual router
+ * @param wireless whether the interface is a Wi-Fi adapter
+ * @param virtualRouterId the VRRP router id, 1..255
+ * @param settings the VRRP settings that must match on all hosts
+ * @param priorities the VRRP priorities by host name, in output order; a single entry is this host's priority
+ * @param peers the known addresses of all hosts
+ * @param unicast whether adverts are sent to the peers; if false, the peers appear only in a comment
+ * @param gateway the default gateway, which healing probes to verify that this host is not isolated
  */
 public record InitConfigFile(
         List<VipAddress> addresses,
@@ -38,13 +37,15 @@ public record InitConfigFile(
         List<IpAddress> peers,
         boolean unicast,
         Optional<InetAddress> gateway) {
-    /** Copies the lists; the map is kept as it is, in its order. */
+    /** The hop limit that VRRP prescribes. Adverts with a lower one are dropped unless {@code min-ttl} allows them. */
+    private static final int VRRP_HOP_LIMIT = 255;
+
     public InitConfigFile {
         addresses = List.copyOf(addresses);
         peers = List.copyOf(peers);
     }
 
-    /** The file. */
+    /** Returns the content of the file. */
     public String text() {
         return """
                 # Holdfast: one virtual address. %s
@@ -71,19 +72,19 @@ public record InitConfigFile(
                         addresses.stream()
                                 .map(vip -> "\"" + vip.address() + "/" + vip.prefixLength() + "\"")
                                 .collect(Collectors.joining(", ")),
-                        priority(),
-                        sharedSettings(),
-                        unicastPeers() + wifi(),
-                        swarmTracking(),
-                        healing());
+                        renderPriority(),
+                        renderSharedSettings(),
+                        renderUnicastPeers() + renderWifiSettings(),
+                        renderSwarmTracking(),
+                        renderHealingComment());
     }
 
-    /** Whether all nodes can use the same file. */
-    public boolean isForAllNodes() {
+    /** Returns whether the file lists every node's priority, so that all nodes can use it unchanged. */
+    private boolean isForAllNodes() {
         return priorities.size() > 1;
     }
 
-    private String priority() {
+    private String renderPriority() {
         if (!isForAllNodes()) {
             return """
 
@@ -102,8 +103,8 @@ public record InitConfigFile(
                 .collect(Collectors.joining("\n")));
     }
 
-    /** The shared settings that differ from the defaults. */
-    private String sharedSettings() {
+    /** Renders the shared settings that differ from the defaults. */
+    private String renderSharedSettings() {
         List<String> lines = new ArrayList<>();
         if (settings.version() == 3 && addresses.getFirst().address().family() == IpFamily.IPV4) {
             lines.add("version = 3");
@@ -113,12 +114,14 @@ public record InitConfigFile(
         }
         // A JSON string is valid HOCON.
         password().ifPresent(text -> lines.add("authentication.password = " + JsonCodec.verbatim(text)));
-        return lines.isEmpty()
-                ? ""
-                : "\n    # These settings must be the same on all nodes.\n"
-                        + lines.stream().map(line -> "    " + line + "\n").collect(Collectors.joining());
+        if (lines.isEmpty()) {
+            return "";
+        }
+        return "\n    # These settings must be the same on all nodes.\n"
+                + lines.stream().map(line -> "    " + line + "\n").collect(Collectors.joining());
     }
 
+    /** Returns the VRRPv2 password, without the NUL bytes that pad it in an advert. */
     private Optional<String> password() {
         return settings.authentication()
                 .filter(Authentication.Pass.class::isInstance)
@@ -126,33 +129,40 @@ public record InitConfigFile(
                 .map(text -> text.replaceFirst("\0+$", ""));
     }
 
-    private String unicastPeers() {
+    private String renderUnicastPeers() {
         if (peers.isEmpty()) {
             return "";
         }
-        String form =
-                settings.hopLimit() < 255 ? "{ address = \"%s\", min-ttl = " + settings.hopLimit() + " }" : "\"%s\"";
-        String list = peers.stream().map(form::formatted).collect(Collectors.joining(", "));
-        return unicast ? """
+        String peerFormat = settings.hopLimit() < VRRP_HOP_LIMIT
+                ? "{ address = \"%s\", min-ttl = " + settings.hopLimit() + " }"
+                : "\"%s\"";
+        String peerList = peers.stream().map(peerFormat::formatted).collect(Collectors.joining(", "));
+        if (unicast) {
+            return """
 
                     # The addresses of all nodes: adverts go to each of them, not to a multicast group.
                     unicast.peers = [%s]
-                """.formatted(list) : """
+                """.formatted(peerList);
+        }
+        return """
 
                     # If the network has no multicast, list the addresses of all nodes. Adverts then go to each of them.
                     #unicast.peers = [%s]
-                """.formatted(list);
+                """.formatted(peerList);
     }
 
-    private String wifi() {
-        return !wireless ? "" : """
+    private String renderWifiSettings() {
+        if (!wireless) {
+            return "";
+        }
+        return """
 
                     # Wi-Fi loses packets, so a BACKUP waits for 8 missed adverts instead of 3. Unicast helps too: holdfast init --peers.
                     down-timer-adverts = 8
                 """;
     }
 
-    private static String swarmTracking() {
+    private static String renderSwarmTracking() {
         return """
 
                     # Once this node is in a Swarm, the address leaves it when Docker is down, or the node is drained or not ready,
@@ -165,14 +175,17 @@ public record InitConfigFile(
                 """;
     }
 
-    private String healing() {
-        return gateway.map(address -> """
+    private String renderHealingComment() {
+        if (gateway.isPresent()) {
+            return """
                   # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
                   # is not cut off: the default gateway, here %s. To only watch, on all hosts: sudo holdfast set policy observe
-                """.formatted(address.getHostAddress())).orElse("""
+                """.formatted(gateway.get().getHostAddress());
+        }
+        return """
                   # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
                   # is not cut off. There is no default gateway here: name an address that every node reaches, or nothing is healed.
                   # For all hosts: sudo holdfast set witnesses ADDRESS
-                """);
+                """;
     }
 }

@@ -14,41 +14,45 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The default answers of {@code holdfast init}. Pure. */
+/**
+ * Parses the user's input to {@code holdfast init}, and derives the missing values (interface, prefix length,
+ * router id, priorities) from a {@link HostSurvey} and the observed VRRP adverts. It performs no I/O.
+ */
 public final class InitDefaults {
     private static final int DEFAULT_VRID = 51;
     private static final int MAX_VRID = 255;
     private static final int FIRST_NODE_PRIORITY = 100;
-    private static final int STEP = 10;
+    private static final int PRIORITY_STEP = 10;
     /** Priority 255 is reserved for the owner of an address. */
     private static final int MAX_PRIORITY = 254;
 
     private InitDefaults() {}
 
-    /** The interface whose network has the address; otherwise that of the default route, or the only one that is up. */
+    /**
+     * Returns the interface whose subnet contains the address. Falls back to the interface of the default route, and
+     * then to the only usable interface.
+     */
     public static Optional<InterfaceInfo> card(IpAddress vip, HostSurvey host) {
-        List<InterfaceInfo> usable = usable(host);
+        List<InterfaceInfo> usable = usableInterfaces(host);
         return usable.stream()
-                .filter(card -> card.addresses().stream().anyMatch(own -> own.networkContains(vip)))
+                .filter(nic -> nic.addresses().stream().anyMatch(own -> own.networkContains(vip)))
                 .findFirst()
                 .or(() -> host.route()
                         .flatMap(route -> usable.stream()
-                                .filter(card -> card.name().equals(route.interfaceName()))
+                                .filter(nic -> nic.name().equals(route.interfaceName()))
                                 .findFirst()))
                 .or(() -> usable.size() == 1 ? Optional.of(usable.getFirst()) : Optional.empty());
     }
 
-    private static List<InterfaceInfo> usable(HostSurvey host) {
+    private static List<InterfaceInfo> usableInterfaces(HostSurvey host) {
         return host.cards().stream()
-                .filter(card -> card.up()
-                        && !card.name().equals("lo")
-                        && !card.addresses().isEmpty())
+                .filter(nic ->
+                        nic.up() && !nic.name().equals("lo") && !nic.addresses().isEmpty())
                 .toList();
     }
 
     /**
-     * The virtual address with its prefix length: the one that is given, or that of the host's own address in the same
-     * network.
+     * Parses a virtual address. A missing prefix length is taken from the host's own address in the same subnet.
      *
      * @param text {@code ADDRESS} or {@code ADDRESS/PREFIX}
      * @throws IllegalArgumentException if the text is invalid, is a multicast address, or needs a prefix; the message
@@ -66,47 +70,51 @@ public final class InitDefaults {
         if (text.indexOf('/') >= 0) {
             return parsed;
         }
-        return inNetwork(address, host)
+        return withLocalPrefix(address, host)
                 .orElseThrow(() -> new IllegalArgumentException("this host has no address in the network of " + address
                         + "; write it with its prefix, as in " + address
                         + (address.family() == IpFamily.IPV4 ? "/24" : "/64")));
     }
 
-    private static Optional<VipAddress> inNetwork(IpAddress address, HostSurvey host) {
-        return usable(host).stream()
-                .flatMap(card -> card.addresses().stream())
+    private static Optional<VipAddress> withLocalPrefix(IpAddress address, HostSurvey host) {
+        return usableInterfaces(host).stream()
+                .flatMap(nic -> nic.addresses().stream())
                 .filter(own -> own.networkContains(address))
                 .findFirst()
                 .map(own -> new VipAddress(address, own.prefixLength()));
     }
 
-    /** All addresses of the virtual router that a host joins: it must not lose one of them when it takes over. */
+    /**
+     * Returns {@code vip}, followed by the other addresses that the MASTER advertises. A joining host needs them
+     * all, or they would disappear when it takes over.
+     */
     public static List<VipAddress> addresses(VipAddress vip, Optional<ObservedAdvert> master, HostSurvey host) {
         Stream<VipAddress> others = master.stream()
                 .flatMap(router -> router.addresses().stream())
                 .filter(address -> !address.equals(vip.address()))
                 .sorted()
-                .map(address -> inNetwork(address, host).orElseGet(() -> VipAddress.parse(address.toString())));
+                .map(address -> withLocalPrefix(address, host).orElseGet(() -> VipAddress.parse(address.toString())));
         return Stream.concat(Stream.of(vip), others).toList();
     }
 
     /**
-     * A priority for a host beside a keepalived: below the MASTER. BACKUPs are silent, so two hosts that join one after the
-     * other may not know of each other; the last digit of their addresses tells them apart.
+     * Returns a priority below that of an existing MASTER. BACKUP routers send no adverts, so their priorities are
+     * unknown; subtracting the last digit of this host's address makes a collision less likely.
      */
-    public static int priorityBelow(ObservedAdvert master, InterfaceInfo card) {
-        int digit = card.addresses().stream()
+    public static int priorityBelow(ObservedAdvert master, InterfaceInfo nic) {
+        int lastDigit = nic.addresses().stream()
                 .map(VipAddress::address)
                 .filter(own -> own.family() == master.source().family())
                 .findFirst()
-                .map(own -> (int) (own.low() & 0xff) % STEP)
+                .map(own -> (int) (own.low() & 0xff) % PRIORITY_STEP)
                 .orElse(0);
-        return Math.max(1, master.priority() - STEP - digit);
+        return Math.max(1, master.priority() - PRIORITY_STEP - lastDigit);
     }
 
-    /** A virtual router id that was not heard. */
-    public static int virtualRouterId(Collection<ObservedAdvert> heard) {
-        Set<Integer> used = heard.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
+    /** Returns the first virtual router id from 51 on, wrapping around, that none of the adverts uses. */
+    public static int virtualRouterId(Collection<ObservedAdvert> adverts) {
+        Set<Integer> used =
+                adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
         int candidate = DEFAULT_VRID;
         while (used.contains(candidate) && used.size() < MAX_VRID) {
             candidate = candidate % MAX_VRID + 1;
@@ -115,7 +123,7 @@ public final class InitDefaults {
     }
 
     /**
-     * A priority for each node, all different.
+     * Assigns a distinct priority to each node. A node without an explicit priority ranks below its predecessor.
      *
      * @param nodes each {@code NAME} or {@code NAME=PRIORITY}, highest priority first
      * @throws IllegalArgumentException if a name or a priority is given twice, or a priority is not in 1..254; the
@@ -123,13 +131,14 @@ public final class InitDefaults {
      */
     public static Map<String, Integer> priorities(List<String> nodes) {
         Map<String, Integer> priorities = new LinkedHashMap<>();
-        int step = Math.clamp(FIRST_NODE_PRIORITY / Math.max(1, nodes.size()), 1, STEP);
-        int next = Math.max(FIRST_NODE_PRIORITY, nodes.size());
+        int step = Math.clamp(FIRST_NODE_PRIORITY / Math.max(1, nodes.size()), 1, PRIORITY_STEP);
+        int nextPriority = Math.max(FIRST_NODE_PRIORITY, nodes.size());
         for (String node : nodes) {
-            int equals = node.indexOf('=');
-            String name = (equals < 0 ? node : node.substring(0, equals)).strip();
-            int priority =
-                    equals < 0 ? next : priority(node.substring(equals + 1).strip());
+            int separator = node.indexOf('=');
+            String name = (separator < 0 ? node : node.substring(0, separator)).strip();
+            int priority = separator < 0
+                    ? nextPriority
+                    : parsePriority(node.substring(separator + 1).strip());
             if (name.isEmpty()) {
                 throw new IllegalArgumentException("\"" + node + "\" is not NAME or NAME=PRIORITY");
             }
@@ -145,12 +154,12 @@ public final class InitDefaults {
                 throw new IllegalArgumentException("two nodes would have the priority " + priority);
             }
             priorities.put(name, priority);
-            next = priority - step;
+            nextPriority = priority - step;
         }
         return priorities;
     }
 
-    private static int priority(String text) {
+    private static int parsePriority(String text) {
         int priority = text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
         if (priority < 1 || priority > MAX_PRIORITY) {
             throw new IllegalArgumentException("\"" + text + "\" is not a priority of 1..254");

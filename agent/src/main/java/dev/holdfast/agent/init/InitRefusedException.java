@@ -2,24 +2,30 @@ package dev.holdfast.agent.init;
 
 import java.util.Locale;
 
-/** No configuration is written: {@link InitRefusal} says why. */
+/**
+ * Thrown when {@code holdfast init} or {@code holdfast join} refuses to write a configuration, usually because
+ * two hosts could end up holding the same address.
+ */
 public final class InitRefusedException extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final InitRefusal refusal;
 
-    /** @param text for people: what was found, and what to do */
+    /**
+     * Creates an exception whose message is the reason's label, followed by the explanation and advice in
+     * {@code text}.
+     */
     public InitRefusedException(InitRefusal refusal, String text) {
         super(refusal.label() + ": " + text);
         this.refusal = refusal;
     }
 
-    /** The reason. */
+    /** Returns the reason for the refusal. */
     public InitRefusal refusal() {
         return refusal;
     }
 
-    /** Why no configuration is written for an address: two hosts could hold it at the same time. */
+    /** The reasons for a refusal. The Javadoc of each constant is copied into the reference documentation. */
     public enum InitRefusal {
         /** A cluster has the address, and a host needs its token to take part. */
         CLUSTER_RUNS,
@@ -54,7 +60,7 @@ public final class InitRefusedException extends Exception {
         /** This process may not listen to advertisements. */
         CAN_NOT_LISTEN;
 
-        /** The name in messages, for example {@code address-taken}. */
+        /** Returns the name used in messages, for example {@code address-taken}. */
         public String label() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }

@@ -17,24 +17,36 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 
-/** Talks to one member for {@code holdfast join}. TLS proves that both sides have the secret; it is never sent. */
+/**
+ * A short-lived connection from {@code holdfast join} to one member of the cluster. Mutual TLS proves that both
+ * sides know the cluster's secret, which is never transmitted.
+ */
 public final class JoinClient implements AutoCloseable {
-    /** On a slow host, the first handshake loads so much code that the member gives up on it. This leaves time for the next ones. */
+    /**
+     * The timeout for connecting and for each request. It allows for retries, because class loading on a slow host
+     * can make the first TLS handshake time out.
+     */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    private static final Duration POLL = Duration.ofMillis(20);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-    /** An agent that was just started may not listen yet. */
-    private static final Duration START_TIME = Duration.ofSeconds(8);
+    /**
+     * How long to retry while the member is unreachable, since an agent that was just started may not be listening
+     * yet.
+     */
+    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(8);
 
     private final PeerChannel channel;
     private final InetSocketAddress address;
-    private final String where;
+    private final String memberHost;
 
-    /** Starts to connect. It uses a name of its own, because this host's agent may be connected already. */
+    /**
+     * Starts to connect. The client uses a random name, because this host's agent may already be connected under the
+     * host's name.
+     */
     public JoinClient(InetSocketAddress address, ClusterSecret secret) throws GeneralSecurityException {
         this.address = address;
-        this.where = address.getAddress().getHostAddress();
+        this.memberHost = address.getAddress().getHostAddress();
         this.channel = new PeerChannel(
                 "join-" + UUID.randomUUID(),
                 new InetSocketAddress(0),
@@ -45,7 +57,11 @@ public final class JoinClient implements AutoCloseable {
         channel.connect(List.of(address));
     }
 
-    /** {@return the member's name, once it is connected} */
+    /**
+     * Waits for the connection and returns the member's name.
+     *
+     * @throws InitRefusedException if the token is wrong or the connection times out
+     */
     public String member() throws InitRefusedException, InterruptedException {
         long start = System.nanoTime();
         while (true) {
@@ -56,20 +72,26 @@ public final class JoinClient implements AutoCloseable {
             }
             if (refusal == PeerRefusal.WRONG_TOKEN) {
                 throw new InitRefusedException(
-                        InitRefusal.WRONG_TOKEN, where + " has another token; print it there: sudo holdfast token");
+                        InitRefusal.WRONG_TOKEN,
+                        memberHost + " has another token; print it there: sudo holdfast token");
             }
-            if (System.nanoTime() - start > (refusal == PeerRefusal.UNREACHABLE ? START_TIME : TIMEOUT).toNanos()) {
+            Duration timeout = refusal == PeerRefusal.UNREACHABLE ? UNREACHABLE_TIMEOUT : TIMEOUT;
+            if (System.nanoTime() - start > timeout.toNanos()) {
                 throw new InitRefusedException(
                         InitRefusal.UNREACHABLE,
-                        "no agent answers at " + where + ", TCP port " + address.getPort()
+                        "no agent answers at " + memberHost + ", TCP port " + address.getPort()
                                 + (refusal == null ? "" : " (" + refusal.text() + ")")
                                 + ". Holdfast must run there, have a token, and no firewall may close that port");
             }
-            Thread.sleep(POLL);
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 
-    /** {@return the member's answer} */
+    /**
+     * Sends a request to the member and returns the reply.
+     *
+     * @throws InitRefusedException if there is no reply of the expected type
+     */
     public <T extends PeerReply> T ask(PeerRequest request, Class<T> expected)
             throws InitRefusedException, InterruptedException {
         PeerReply reply;
@@ -83,7 +105,7 @@ public final class JoinClient implements AutoCloseable {
             reply = new PeerReply.NoAnswer(e.refusal().text());
         }
         if (!expected.isInstance(reply)) {
-            throw new InitRefusedException(InitRefusal.NOT_ADMITTED, where + ": " + reply.objection());
+            throw new InitRefusedException(InitRefusal.NOT_ADMITTED, memberHost + ": " + reply.objection());
         }
         return expected.cast(reply);
     }

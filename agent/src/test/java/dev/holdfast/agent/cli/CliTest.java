@@ -18,15 +18,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Tests argument parsing, help, exit codes, and the commands that need no running agent. Instead of starting an
+ * agent, {@code holdfast run} records the instances and directories that it would have used.
+ */
 class CliTest {
-    private static final String GOOD = """
+    private static final String VALID_CONFIG = """
             holdfast.vrrp.instances.VI_1 {
               interface = eth0
               virtual-router-id = 51
               addresses = ["10.0.0.70/24"]
             }
             """;
-    private static final String KEEPALIVED = """
+    private static final String KEEPALIVED_CONFIG = """
             vrrp_instance VI_1 {
                 state MASTER
                 interface eth0
@@ -72,16 +76,16 @@ class CliTest {
                     init --vip 10.0.0               | is not an IPv4 or IPv6 address
                     version --json                  | --json
                     """)
-    void aWrongCommandLineIsExplainedInTwoLines(String line, String complaint) {
+    void explainsUsageErrorInTwoLines(String line, String expectedMessage) {
         assertThat(run(line.split(" "))).isEqualTo(ExitCode.USAGE);
-        assertThat(err.toString()).contains(complaint);
+        assertThat(err.toString()).contains(expectedMessage);
         assertThat(err.toString().lines()).hasSize(2).last().asString().startsWith("Try 'holdfast");
         assertThat(out.toString()).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"--help", "-h", "help", "run --help", "check -h", "import --help", "status --help"})
-    void helpIsOnStdout(String line) {
+    void printsHelpToStdout(String line) {
         assertThat(run(line.split(" "))).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith("Usage: holdfast");
         assertThat(err.toString()).isEmpty();
@@ -89,46 +93,44 @@ class CliTest {
 
     @ParameterizedTest
     @CsvSource({"help status, status --help", "help heal now, heal now --help"})
-    void helpOfACommandIsTheCommandsHelp(String line, String same) {
+    void treatsHelpCommandLikeHelpOption(String line, String equivalentLine) {
         assertThat(run(line.split(" "))).isEqualTo(ExitCode.DONE);
         String help = out.toString();
         out.getBuffer().setLength(0);
-        assertThat(run(same.split(" "))).isEqualTo(ExitCode.DONE);
-        assertThat(help).isEqualTo(out.toString()).startsWith("Usage: holdfast " + line.substring(5));
+        assertThat(run(equivalentLine.split(" "))).isEqualTo(ExitCode.DONE);
+        assertThat(help).isEqualTo(out.toString()).startsWith("Usage: holdfast " + line.substring("help ".length()));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"version", "--version"})
-    void theVersionIsTheBuilds(String line) {
+    void printsVersion(String line) {
         assertThat(run(line)).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).matches("holdfast \\d+\\.\\d+\\.\\d+\\R");
     }
 
     @Test
-    void aGoodFileIsGood() throws IOException {
-        Path file = write("holdfast.conf", GOOD);
+    void checkAcceptsValidFile() throws IOException {
+        Path file = write("holdfast.conf", VALID_CONFIG);
         assertThat(run("check", "-c", file.toString())).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith(file + ": good, 1 instance, ");
     }
 
     @ParameterizedTest
     @CsvSource({"file = /no/such/key, CONFIGURATION", "credential = key, DONE"})
-    void aStrictCheckFailsForAMissingKeyFile(String source, ExitCode strict) throws IOException {
-        String file = write(
-                        "holdfast.conf",
-                        GOOD
-                                + "holdfast.vrrp.instances.VI_1.authentication { type = hmac, keys.1 { %s } }"
-                                        .formatted(source))
-                .toString();
+    void strictCheckFailsForMissingKeyFileButNotForCredential(String source, ExitCode strictExitCode)
+            throws IOException {
+        String authentication =
+                "holdfast.vrrp.instances.VI_1.authentication { type = hmac, keys.1 { %s } }".formatted(source);
+        String file = write("holdfast.conf", VALID_CONFIG + authentication).toString();
         assertThat(run("check", file)).isEqualTo(ExitCode.DONE);
         err.getBuffer().setLength(0);
-        assertThat(run("check", "--strict", file)).isEqualTo(strict);
-        assertThat(err.toString().contains("can't be read here")).isEqualTo(strict != ExitCode.DONE);
+        assertThat(run("check", "--strict", file)).isEqualTo(strictExitCode);
+        assertThat(err.toString().contains("can't be read here")).isEqualTo(strictExitCode != ExitCode.DONE);
     }
 
     @Test
-    void aFileIsCheckedWithoutAnOptionToo() throws IOException {
-        for (Path file : List.of(write("holdfast.conf", GOOD), write("keepalived.conf", KEEPALIVED))) {
+    void checkDetectsFormatOfPositionalFile() throws IOException {
+        for (Path file : List.of(write("holdfast.conf", VALID_CONFIG), write("keepalived.conf", KEEPALIVED_CONFIG))) {
             out.getBuffer().setLength(0);
             assertThat(run("check", file.toString())).isEqualTo(ExitCode.DONE);
             assertThat(out.toString()).startsWith(file + ": good, 1 instance, ");
@@ -142,15 +144,15 @@ class CliTest {
         "virtual_ipaddress = [], addresses",
         "use_vmac = on, virtual-mac"
     })
-    void aKeywordOfKeepalivedIsAnsweredWithItsNameHere(String line, String here) throws IOException {
-        Path file = write("holdfast.conf", GOOD.replace("interface = eth0", "interface = eth0\n" + line));
+    void suggestsHoldfastKeyForKeepalivedKeyword(String line, String holdfastKey) throws IOException {
+        Path file = write("holdfast.conf", VALID_CONFIG.replace("interface = eth0", "interface = eth0\n" + line));
         assertThat(run("check", file.toString())).isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(err.toString()).contains("here it is " + here + " (");
+        assertThat(err.toString()).contains("here it is " + holdfastKey + " (");
     }
 
     @Test
-    void aWrongFileIsExitCode3WithEveryFaultOnALineOfItsOwn() throws IOException {
-        Path file = write("holdfast.conf", GOOD.replace("51", "300").replace("10.0.0.70/24", "10.0.0.700/24"));
+    void printsEachConfigurationFaultOnItsOwnLine() throws IOException {
+        Path file = write("holdfast.conf", VALID_CONFIG.replace("51", "300").replace("10.0.0.70/24", "10.0.0.700/24"));
         for (String command : List.of("check", "run")) {
             err.getBuffer().setLength(0);
             assertThat(run(command, "-c", file.toString())).isEqualTo(ExitCode.CONFIGURATION);
@@ -164,9 +166,11 @@ class CliTest {
     }
 
     @Test
-    void theJournalIsToldWhatIsAnErrorAndWhatIsAWarning() throws IOException {
-        Path file = write("keepalived.conf", KEEPALIVED.replace("virtual_router_id", "virtual_routr_id"));
-        new Cli(this::start, new Output(new PrintWriter(out), Cli.withLevels(new PrintWriter(err)), Terminal.NONE))
+    void prefixesMessagesWithJournalPriority() throws IOException {
+        Path file = write("keepalived.conf", KEEPALIVED_CONFIG.replace("virtual_router_id", "virtual_routr_id"));
+        new Cli(
+                        this::recordStart,
+                        new Output(new PrintWriter(out), Cli.withLevels(new PrintWriter(err)), Terminal.NONE))
                 .run("run", "--keepalived-conf", file.toString());
         assertThat(err.toString().lines())
                 .isNotEmpty()
@@ -174,14 +178,14 @@ class CliTest {
     }
 
     @Test
-    void aFileOfCommentsAloneNamesTheCommandThatWritesOne() throws IOException {
+    void suggestsInitForFileWithOnlyComments() throws IOException {
         Path file = write("holdfast.conf", "# nothing yet\n");
         assertThat(run("check", "-c", file.toString())).isEqualTo(ExitCode.CONFIGURATION);
         assertThat(err.toString()).contains("holdfast init");
     }
 
     @Test
-    void aFileThatDoesNotExistIsAWrongConfiguration() {
+    void reportsMissingFileAsConfigurationError() {
         for (String option : List.of("-c", "--keepalived-conf")) {
             err.getBuffer().setLength(0);
             assertThat(run("check", option, folder.resolve("nowhere.conf").toString()))
@@ -191,16 +195,17 @@ class CliTest {
     }
 
     @Test
-    void whatImportPrintsPassesTheCheck() throws IOException {
-        assertThat(run("import", write("keepalived.conf", KEEPALIVED).toString()))
+    void importPrintsValidConfiguration() throws IOException {
+        assertThat(run("import", write("keepalived.conf", KEEPALIVED_CONFIG).toString()))
                 .isEqualTo(ExitCode.DONE);
         Path imported = write("holdfast.conf", out.toString());
         assertThat(run("check", "-c", imported.toString())).isEqualTo(ExitCode.DONE);
     }
 
     @Test
-    void theLinesOfAnotherHostAreChosenByItsId() throws IOException {
-        Path file = write("keepalived.conf", KEEPALIVED.replace("priority 101", "@one priority 7\n@two priority 8"));
+    void selectsConditionalLinesByConfigId() throws IOException {
+        Path file =
+                write("keepalived.conf", KEEPALIVED_CONFIG.replace("priority 101", "@one priority 7\n@two priority 8"));
         String conf = file.toString();
         assertThat(run("run", "--keepalived-conf", conf, "--config-id", "one")).isEqualTo(ExitCode.DONE);
         assertThat(run("check", "--keepalived-conf", conf, "--config-id", "two"))
@@ -212,8 +217,8 @@ class CliTest {
     }
 
     @Test
-    void aMistypedKeywordIsNamedAlsoWhenTheFileIsRefusedForIt() throws IOException {
-        Path file = write("keepalived.conf", KEEPALIVED.replace("virtual_router_id", "virtual_routr_id"));
+    void printsTypoWarningAlongWithResultingError() throws IOException {
+        Path file = write("keepalived.conf", KEEPALIVED_CONFIG.replace("virtual_router_id", "virtual_routr_id"));
         for (String[] command : List.of(
                 new String[] {"check", "--keepalived-conf", file.toString()},
                 new String[] {"import", file.toString()})) {
@@ -228,24 +233,25 @@ class CliTest {
     }
 
     @Test
-    void runHandsOverTheFileAndTheFolders() throws IOException {
-        Path file = write("keepalived.conf", KEEPALIVED);
+    void runPassesConfigurationAndDirectoriesToAgent() throws IOException {
+        Path file = write("keepalived.conf", KEEPALIVED_CONFIG);
         assertThat(run("run", "--keepalived-conf", file.toString(), "--run-dir", "/tmp/r", "--state-dir", "/tmp/s"))
                 .isEqualTo(ExitCode.DONE);
-        assertThat(run("run", "-c", write("holdfast.conf", GOOD).toString())).isEqualTo(ExitCode.DONE);
+        assertThat(run("run", "-c", write("holdfast.conf", VALID_CONFIG).toString()))
+                .isEqualTo(ExitCode.DONE);
         assertThat(started)
                 .containsExactly("VI_1 101 in /tmp/r and /tmp/s", "VI_1 100 in /run/holdfast and /var/lib/holdfast");
     }
 
     @Test
-    void anAgentThatCanNotRunIsExitCode1AndOneLine() throws IOException {
+    void reportsStartupFailureInOneLine() throws IOException {
         Cli cli = new Cli(
                 (_, _, _) -> {
                     throw new Cli.RunFailure("CAP_NET_RAW is missing\nsecond line");
                 },
                 new PrintWriter(out),
                 new PrintWriter(err));
-        assertThat(cli.run("run", "-c", write("holdfast.conf", GOOD).toString()))
+        assertThat(cli.run("run", "-c", write("holdfast.conf", VALID_CONFIG).toString()))
                 .isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).isEqualTo("holdfast: CAP_NET_RAW is missing second line" + System.lineSeparator());
     }
@@ -266,7 +272,7 @@ class CliTest {
                 "heal now",
                 "heal now --yes"
             })
-    void withoutAnAgentThereIsNoStatus(String line) {
+    void failsWhenNoAgentIsRunning(String line) {
         List<String> words = new ArrayList<>(List.of(line.split(" ")));
         words.addAll(List.of("--run-dir", folder.toString()));
         assertThat(run(words.toArray(String[]::new))).isEqualTo(ExitCode.FAILED);
@@ -275,10 +281,10 @@ class CliTest {
     }
 
     private ExitCode run(String... args) {
-        return new Cli(this::start, new PrintWriter(out), new PrintWriter(err)).run(args);
+        return new Cli(this::recordStart, new PrintWriter(out), new PrintWriter(err)).run(args);
     }
 
-    private void start(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException {
+    private void recordStart(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException {
         LoadedConfig loaded = source.load();
         loaded.config()
                 .vrrp()
@@ -292,7 +298,7 @@ class CliTest {
     }
 
     @Test
-    void helpListsEveryCommandOnceWithTheEverydayOnesFirst() {
+    void helpListsEveryCommandOnceWithEverydayCommandsFirst() {
         assertThat(run("help")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .containsPattern("Every day:\n  status ")
@@ -306,7 +312,7 @@ class CliTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"alerts.command", "swarm.heal.restart-engine", "hold"})
-    void onlyTheSharedKeysCanBeSet(String key) {
+    void setRejectsKeysThatAreNotClusterWide(String key) {
         assertThat(run("set", key, "/bin/true")).isEqualTo(ExitCode.USAGE);
     }
 }

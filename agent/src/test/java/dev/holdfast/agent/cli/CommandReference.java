@@ -11,51 +11,53 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The commands for the reference and for the man page, from picocli's model. */
+/**
+ * Renders picocli's command model as Markdown and as a man page. {@code ReferenceTest} compares the results with
+ * the checked-in documentation.
+ */
 public final class CommandReference {
-    /** Both pages explain these once. */
-    private static final Set<String> COMMON = Set.of("--help", "--run-dir");
+    /** Options that the documentation explains once instead of under every command. */
+    private static final Set<String> COMMON_OPTIONS = Set.of("--help", "--run-dir");
 
     private CommandReference() {}
 
     public static String markdown() {
-        return commands().map(CommandReference::section).collect(Collectors.joining("\n"));
+        return commands().map(CommandReference::markdownSection).collect(Collectors.joining("\n"));
     }
 
     public static String man() {
         return commands().map(CommandReference::manSection).collect(Collectors.joining());
     }
 
-    private static String section(CommandSpec command) {
-        String text =
-                "## " + name(command) + "\n\n" + sentence(command.usageMessage().description()) + "\n";
-        return arguments(command).isEmpty()
-                ? text
-                : text + "\n"
-                        + Markdown.table(
-                                List.of("argument", "meaning"),
-                                arguments(command).stream()
-                                        .map(argument -> List.of(
-                                                Markdown.code(usage(argument)), sentence(argument.description()))));
+    private static String markdownSection(CommandSpec command) {
+        String text = "## " + name(command) + "\n\n"
+                + joinLines(command.usageMessage().description()) + "\n";
+        if (arguments(command).isEmpty()) {
+            return text;
+        }
+        Stream<List<String>> rows = arguments(command).stream()
+                .map(argument -> List.of(Markdown.code(usage(argument)), joinLines(argument.description())));
+        return text + "\n" + Markdown.table(List.of("argument", "meaning"), rows);
     }
 
     private static String manSection(CommandSpec command) {
         return ".SS " + name(command) + "\n"
-                + roff(sentence(command.usageMessage().description()))
+                + roffLine(joinLines(command.usageMessage().description()))
                 + arguments(command).stream()
-                        .map(argument -> ".TP\n.B " + roff(usage(argument)) + roff(sentence(argument.description())))
+                        .map(argument ->
+                                ".TP\n.B " + roffLine(usage(argument)) + roffLine(joinLines(argument.description())))
                         .collect(Collectors.joining());
     }
 
     private static Stream<CommandSpec> commands() {
-        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
-        return leaves(new Cli((_, _, _) -> {}, nowhere, nowhere).root());
+        PrintWriter discarded = new PrintWriter(Writer.nullWriter());
+        return leafCommands(new Cli((_, _, _) -> {}, discarded, discarded).root());
     }
 
-    private static Stream<CommandSpec> leaves(CommandSpec command) {
+    private static Stream<CommandSpec> leafCommands(CommandSpec command) {
         return command.subcommands().isEmpty()
                 ? Stream.of(command)
-                : command.subcommands().values().stream().flatMap(inner -> leaves(inner.getCommandSpec()));
+                : command.subcommands().values().stream().flatMap(inner -> leafCommands(inner.getCommandSpec()));
     }
 
     private static String name(CommandSpec command) {
@@ -65,7 +67,7 @@ public final class CommandReference {
     private static List<ArgSpec> arguments(CommandSpec command) {
         return Stream.<ArgSpec>concat(
                         command.positionalParameters().stream(),
-                        command.options().stream().filter(option -> !COMMON.contains(option.longestName())))
+                        command.options().stream().filter(option -> !COMMON_OPTIONS.contains(option.longestName())))
                 .filter(argument -> !argument.hidden())
                 .toList();
     }
@@ -77,11 +79,12 @@ public final class CommandReference {
         return argument.arity().min() == 0 ? "[" + argument.paramLabel() + "]" : argument.paramLabel();
     }
 
-    private static String sentence(String[] lines) {
+    private static String joinLines(String[] lines) {
         return String.join(" ", lines);
     }
 
-    private static String roff(String line) {
+    /** Escapes backslashes, hyphens and a leading control character for roff, the man page format. */
+    private static String roffLine(String line) {
         return line.replace("\\", "\\e").replace("-", "\\-").replaceFirst("^[.']", "\\\\&$0") + "\n";
     }
 }

@@ -23,7 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
-/** Somebody who has keepalived is asked whether to go on with its configuration. */
+/**
+ * Tests the interactive parts of {@code holdfast init}: prompts, the import of a keepalived.conf, and the
+ * service start.
+ */
 class InitCommandTest {
     private static final String KEEPALIVED = """
             vrrp_instance VI_1 {
@@ -35,9 +38,12 @@ class InitCommandTest {
             }
             """;
 
-    /** Somebody who gives these answers, and then none. */
-    private record Typist(Queue<String> answers, List<String> questions) implements Terminal {
-        Typist(String... answers) {
+    /**
+     * A terminal that records each question and returns the given answers, followed by the end of input. An empty
+     * answer accepts the default.
+     */
+    private record ScriptedTerminal(Queue<String> answers, List<String> questions) implements Terminal {
+        ScriptedTerminal(String... answers) {
             this(new ArrayDeque<>(List.of(answers)), new ArrayList<>());
         }
 
@@ -58,7 +64,7 @@ class InitCommandTest {
         }
 
         @Override
-        public boolean pause(Duration howLong) {
+        public boolean pause(Duration duration) {
             return false;
         }
     }
@@ -71,18 +77,20 @@ class InitCommandTest {
 
     @ParameterizedTest
     @CsvSource({"'', true, true, true", "no, true, true, false", "yes, false, true, false", "yes, true, false, false"})
-    void startsTheServiceOnlyAfterAYes(String answer, boolean mayAsk, boolean usualFile, boolean starts)
-            throws Exception {
+    void startsServiceOnlyAfterConfirmation(
+            String answer, boolean promptAllowed, boolean defaultFile, boolean expectStart) throws Exception {
         List<String> calls = new ArrayList<>();
-        new ServiceStart(new Output(new PrintWriter(out), new PrintWriter(err), new Typist(answer)), calls::add)
-                .offer(usualFile ? ConfigFileOptions.DEFAULT : folder, mayAsk);
+        new ServiceStart(
+                        new Output(new PrintWriter(out), new PrintWriter(err), new ScriptedTerminal(answer)),
+                        calls::add)
+                .offer(defaultFile ? ConfigFileOptions.DEFAULT : folder, promptAllowed);
 
-        assertThat(calls.contains("restart holdfast")).isEqualTo(starts);
-        assertThat(out.toString()).contains(starts ? "Holdfast runs" : "To start Holdfast");
+        assertThat(calls.contains("restart holdfast")).isEqualTo(expectStart);
+        assertThat(out.toString()).contains(expectStart ? "Holdfast runs" : "To start Holdfast");
     }
 
     @Test
-    void aKeepalivedConfIsTakenOver() throws Exception {
+    void importsKeepalivedConfiguration() throws Exception {
         Path script = Files.writeString(folder.resolve("notify.sh"), "docker swarm init --force-new-cluster\n");
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
         Path keepalived = Files.writeString(
@@ -90,9 +98,9 @@ class InitCommandTest {
                 KEEPALIVED.replace("interface eth0", "interface eth0\n  notify \"" + script + "\""));
         Path file = folder.resolve("etc/holdfast.conf");
 
-        assertThat(init(new Typist(""), keepalived, file)).isEqualTo(ExitCode.DONE);
+        assertThat(init(new ScriptedTerminal(""), keepalived, file)).isEqualTo(ExitCode.DONE);
 
-        // What this script does to a healthy Swarm nobody must learn from "holdfast check" alone.
+        // The script would break a healthy Swarm, so init must warn about it without a separate "holdfast check".
         assertThat(err.toString())
                 .contains("hook is not run")
                 .containsOnlyOnce(script + ":1 forces a new Swarm cluster");
@@ -105,21 +113,21 @@ class InitCommandTest {
     }
 
     @Test
-    void aCheckThatKeepalivedIgnoresOnThisHostIsNotTakenOver() throws Exception {
+    void omitsTrackScriptThatDoesNotExist() throws Exception {
         Path keepalived = Files.writeString(
                 folder.resolve("keepalived.conf"),
                 "vrrp_script gone {\nscript /no/such\n}\n"
                         + KEEPALIVED.replace("interface eth0", "interface eth0\ntrack_script {\ngone\n}"));
         Path file = folder.resolve("holdfast.conf");
 
-        assertThat(init(new Typist(""), keepalived, file)).isEqualTo(ExitCode.DONE);
+        assertThat(init(new ScriptedTerminal(""), keepalived, file)).isEqualTo(ExitCode.DONE);
 
         assertThat(ConfigLoader.loadForCheck(file).config().vrrp().scripts()).isEmpty();
         assertThat(err.toString()).contains("/no/such does not exist");
     }
 
     @Test
-    void aCheckThatStopsKeepalivedPassesNeitherInitNorCheck() throws Exception {
+    void initAndCheckRejectScriptThatStopsKeepalived() throws Exception {
         Path script =
                 Files.writeString(folder.resolve("web.sh"), "#!/bin/sh\npgrep nginx || systemctl stop keepalived\n");
         Path keepalived = Files.writeString(
@@ -129,7 +137,7 @@ class InitCommandTest {
         Path file = folder.resolve("holdfast.conf");
         CheckCommand check = new CheckCommand(new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NONE));
 
-        assertThat(init(new Typist(""), keepalived, file)).isEqualTo(ExitCode.CONFIGURATION);
+        assertThat(init(new ScriptedTerminal(""), keepalived, file)).isEqualTo(ExitCode.CONFIGURATION);
         assertThat(err.toString()).contains("error: ", script + ":2 stops keepalived", "`exit 1`", "without a weight");
         assertThat(file).doesNotExist();
         assertThat(check.run(new CommandLine(check.spec()).parseArgs(keepalived.toString())))
@@ -139,18 +147,18 @@ class InitCommandTest {
     }
 
     @Test
-    void aLoadBalancerThatWouldStopIsNamed() throws Exception {
+    void warnsThatLoadBalancingWillStop() throws Exception {
         Path keepalived =
                 Files.writeString(folder.resolve("keepalived.conf"), KEEPALIVED + "virtual_server 10.0.0.70 80 {\n}\n");
 
-        assertThat(init(new Typist(""), keepalived, folder.resolve("holdfast.conf")))
+        assertThat(init(new ScriptedTerminal(""), keepalived, folder.resolve("holdfast.conf")))
                 .isEqualTo(ExitCode.DONE);
 
         assertThat(out.toString()).contains("keepalived also balances load");
     }
 
     @Test
-    void keepalivedComesBackIfHoldfastDoesNotStart() throws Exception {
+    void restoresKeepalivedIfHoldfastFailsToStart() throws Exception {
         List<String> calls = new ArrayList<>();
         Output output = new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NONE);
 
@@ -168,16 +176,17 @@ class InitCommandTest {
     }
 
     @Test
-    void aWrongAnswerIsAskedForAgainAndTheOthersAreKept() {
-        Typist typist = new Typist("10.0.0", "224.0.0.18/24", "192.0.2.70/24", "nosuch0");
+    void repeatsOnlyTheQuestionWithInvalidAnswer() {
+        ScriptedTerminal terminal = new ScriptedTerminal("10.0.0", "224.0.0.18/24", "192.0.2.70/24", "nosuch0");
         Path file = folder.resolve("holdfast.conf");
 
-        assertThatThrownBy(() -> init(typist, folder.resolve("none"), file))
+        assertThatThrownBy(() -> init(terminal, folder.resolve("none"), file))
                 .hasMessageContaining("nothing was written");
 
-        assertThat(typist.questions()).hasSize(5);
-        assertThat(typist.questions().subList(0, 3)).allMatch(question -> question.startsWith("The virtual address"));
-        assertThat(typist.questions().subList(3, 5)).allMatch(question -> question.startsWith("The network interface"));
+        assertThat(terminal.questions()).hasSize(5);
+        assertThat(terminal.questions().subList(0, 3)).allMatch(question -> question.startsWith("The virtual address"));
+        assertThat(terminal.questions().subList(3, 5))
+                .allMatch(question -> question.startsWith("The network interface"));
         assertThat(err.toString())
                 .contains("\"10.0.0\" is not an IPv4", "is a multicast address", "this host has no interface nosuch0");
         assertThat(file).doesNotExist();

@@ -30,20 +30,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an operator sees and is asked, against a control socket with prepared answers. */
+/**
+ * Tests the output and prompts of {@code holdfast status}, {@code heal} and {@code completion}. The commands
+ * talk to a real control socket that returns the canned JSON responses below.
+ */
 @Timeout(60)
 class OperatorTest {
-    private static final String PREVIEW = """
+    private static final String PREVIEW_WOULD_FORCE = """
             {"state": "NO_LEADER", "detail": "no leader, it says", "wouldForce": true, "advertise": "10.0.0.1",
              "reason": "quorum-lost", "explanation": "new cluster",
              "managers": [{"name": "b (10.0.0.2:2377)", "answer": "silent"}],
              "overruled": [{"reason": "hold", "text": "no leader, but not yet for long enough"}]}""";
-    private static final String REFUSED = """
+    private static final String PREVIEW_REFUSED = """
             {"state": "HAS_LEADER", "detail": "2 managers", "wouldForce": false, "advertise": null,
              "reason": "has-leader", "explanation": "the swarm has a leader", "managers": [], "overruled": []}""";
-    private static final String HEALED = """
+    private static final String OUTCOME_HEALED = """
             {"result": "success", "networkWorks": true, "detail": "the engine answered m1", "reason": "quorum-lost", "explanation": ""}""";
-    private static final String FAILED = """
+    private static final String OUTCOME_FAILED = """
             {"result": "failure", "detail": "the engine answered 500", "reason": "quorum-lost", "explanation": ""}""";
     private static final String MANAGERS = """
             {"mode": "on", "wanted": 3, "repairs": {}, "tasks": [
@@ -56,12 +59,22 @@ class OperatorTest {
              "lastForce": {"at": "2020-01-01T00:00:00Z", "result": "failure"},
              "diagnosis": {"reason": "engine-stuck", "text": "it is stuck", "steps": ["systemctl restart docker"]},
              "refusals": {"witness-silent": 2}, "managers": []}""";
-    private static final String STATUS = """
+    private static final String HOST_STATUS = """
             {"node": "a", "version": "1", "instances": [
               {"name": "VI_1", "state": "MASTER", "since": "2020-01-01T00:00:00Z", "reason": "r", "priority": 100,
                "effectivePriority": 90, "vrid": 51, "addresses": ["10.0.0.70/24"], "heldAddresses": ["10.0.0.70/24"]}]}""";
+    private static final String HEAL_STATUS = """
+            {"swarm": %s, "managers": %s, "journal": [
+              {"at": "2020-01-01T00:00:00Z", "event": "decision", "decision": "wait", "reason": "hold", "detail": "d"}]}
+            """.formatted(SWARM, MANAGERS);
+    private static final String CLUSTER_STATUS = """
+            {"agents": [
+              {"address": "this host", "status": %s},
+              {"address": "10.0.0.2", "status": %s},
+              {"address": "10.0.0.3", "error": "connection refused"}]}
+            """.formatted(HOST_STATUS, HOST_STATUS.replace("\"a\"", "\"b\""));
 
-    private static final Clock ONE_O_CLOCK = Clock.fixed(Instant.parse("2020-01-02T12:00:00Z"), ZoneId.of("+01:00"));
+    private static final Clock CLOCK = Clock.fixed(Instant.parse("2020-01-02T12:00:00Z"), ZoneId.of("+01:00"));
 
     @TempDir
     private Path folder;
@@ -69,9 +82,9 @@ class OperatorTest {
     private final ObjectMapper json = new ObjectMapper();
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
-    private final List<String> asked = new ArrayList<>();
-    private String preview = PREVIEW;
-    private String outcome = HEALED;
+    private final List<String> receivedCommands = new ArrayList<>();
+    private String preview = PREVIEW_WOULD_FORCE;
+    private String outcome = OUTCOME_HEALED;
     private RunDir runDir;
     private ControlServer server;
 
@@ -81,22 +94,11 @@ class OperatorTest {
         server = ControlServer.open(
                 runDir,
                 Map.of(
-                        "heal-preview", _ -> answer("heal-preview", preview),
-                        "heal-now", _ -> answer("heal-now", outcome),
-                        "heal",
-                                _ -> answer(
-                                        "heal",
-                                        "{\"swarm\": " + SWARM + ", \"managers\": " + MANAGERS
-                                                + ", \"journal\": [{\"at\": \"2020-01-01T00:00:00Z\","
-                                                + " \"event\": \"decision\", \"decision\": \"wait\", \"reason\": \"hold\", \"detail\": \"d\"}]}"),
-                        "status", _ -> answer("status", STATUS),
-                        "status-all",
-                                _ -> answer(
-                                        "status-all",
-                                        "{\"agents\": [{\"address\": \"this host\", \"status\": " + STATUS
-                                                + "}, {\"address\": \"10.0.0.2\", \"status\": "
-                                                + STATUS.replace("\"a\"", "\"b\"")
-                                                + "}, {\"address\": \"10.0.0.3\", \"error\": \"connection refused\"}]}")));
+                        "heal-preview", _ -> respond("heal-preview", preview),
+                        "heal-now", _ -> respond("heal-now", outcome),
+                        "heal", _ -> respond("heal", HEAL_STATUS),
+                        "status", _ -> respond("status", HOST_STATUS),
+                        "status-all", _ -> respond("status-all", CLUSTER_STATUS)));
     }
 
     @AfterEach
@@ -105,8 +107,8 @@ class OperatorTest {
         runDir.close();
     }
 
-    private Object answer(String command, String text) {
-        asked.add(command);
+    private Object respond(String command, String text) {
+        receivedCommands.add(command);
         try {
             JsonNode tree = json.readTree(text);
             return switch (command) {
@@ -119,8 +121,9 @@ class OperatorTest {
         }
     }
 
-    /** Somebody who answers so, and looks at a watch for that many drawings. */
-    private record Somebody(Optional<String> says, boolean hasColours, AtomicInteger drawings) implements Terminal {
+    /** A terminal that gives the same input at every prompt, and ends {@code --watch} after a number of refreshes. */
+    private record FakeTerminal(Optional<String> input, boolean hasColours, AtomicInteger refreshesLeft)
+            implements Terminal {
         @Override
         public boolean isPresent() {
             return true;
@@ -128,17 +131,25 @@ class OperatorTest {
 
         @Override
         public Optional<String> ask(String question) {
-            return says;
+            return input;
         }
 
         @Override
-        public boolean pause(Duration howLong) {
-            return drawings.decrementAndGet() > 0;
+        public boolean pause(Duration duration) {
+            return refreshesLeft.decrementAndGet() > 0;
         }
     }
 
-    private static Terminal says(String answer) {
-        return new Somebody(Optional.of(answer), false, new AtomicInteger(1));
+    private static Terminal answering(String answer) {
+        return new FakeTerminal(Optional.of(answer), false, new AtomicInteger(1));
+    }
+
+    private static Terminal withoutInput(int refreshes) {
+        return new FakeTerminal(Optional.empty(), /* hasColours= */ false, new AtomicInteger(refreshes));
+    }
+
+    private static Terminal withColours() {
+        return new FakeTerminal(Optional.empty(), /* hasColours= */ true, new AtomicInteger(1));
     }
 
     private ExitCode run(Terminal terminal, String... words) {
@@ -149,24 +160,23 @@ class OperatorTest {
     }
 
     @Test
-    void anOrderIsShownAndThenGivenOnlyByYes() {
+    void healNowShowsPreviewAndRequiresExplicitYes() {
         assertThat(run(Terminal.NONE, "heal", "now")).isEqualTo(ExitCode.FAILED);
-        assertThat(run(says("y"), "heal", "now")).isEqualTo(ExitCode.FAILED);
-        assertThat(run(new Somebody(Optional.empty(), false, new AtomicInteger(1)), "heal", "now"))
-                .isEqualTo(ExitCode.FAILED);
-        assertThat(asked).containsOnly("heal-preview");
+        assertThat(run(answering("y"), "heal", "now")).isEqualTo(ExitCode.FAILED);
+        assertThat(run(withoutInput(1), "heal", "now")).isEqualTo(ExitCode.FAILED);
+        assertThat(receivedCommands).containsOnly("heal-preview");
         assertThat(err.toString()).contains("nothing was done");
         assertThat(out.toString())
                 .contains("10.0.0.1", "b (10.0.0.2:2377): does not answer", "[hold]", "heal now overrides it");
 
-        assertThat(run(says("yes"), "heal", "now")).isEqualTo(ExitCode.DONE);
+        assertThat(run(answering("yes"), "heal", "now")).isEqualTo(ExitCode.DONE);
         assertThat(run(Terminal.NONE, "heal", "now", "--yes")).isEqualTo(ExitCode.DONE);
-        assertThat(asked).filteredOn("heal-now"::equals).hasSize(2);
+        assertThat(receivedCommands).filteredOn("heal-now"::equals).hasSize(2);
         assertThat(out.toString()).contains("healed, this host leads the Swarm", "The services restart now");
     }
 
     @Test
-    void aForceThatLeftTheNetworkDeadIsNeitherHealedNorNothing() {
+    void healNowFailsIfOverlayNetworkStaysDown() {
         outcome = "{\"result\": \"success\", \"networkWorks\": false, \"detail\": \"200\"}";
         assertThat(run(Terminal.NONE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).contains("stops the service containers here", "restarts Docker");
@@ -174,22 +184,22 @@ class OperatorTest {
     }
 
     @Test
-    void whatNoOrderHealsIsNotAskedFor() {
-        preview = REFUSED;
-        assertThat(run(says("yes"), "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
-        assertThat(asked).containsExactly("heal-preview");
+    void healNowStopsAfterPreviewIfForceIsRefused() {
+        preview = PREVIEW_REFUSED;
+        assertThat(run(answering("yes"), "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
+        assertThat(receivedCommands).containsExactly("heal-preview");
         assertThat(out.toString()).contains("This command can't heal here [has-leader]");
     }
 
     @Test
-    void aForceThatDidNotHelpIsAFailure() {
-        outcome = FAILED;
+    void healNowFailsIfForceFails() {
+        outcome = OUTCOME_FAILED;
         assertThat(run(Terminal.NONE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).contains("did not help", "500");
     }
 
     @Test
-    void healStatusIsInPlainWords() {
+    void healStatusPrintsReadableSummary() {
         assertThat(run(Terminal.NONE, "heal", "status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .contains(
@@ -206,8 +216,8 @@ class OperatorTest {
     }
 
     @Test
-    void theStatusIsThatOfAllHostsByAddress() throws IOException {
-        JsonNode all = json.readTree("""
+    void statusListsAddressesAndHostsInAddressOrder() throws IOException {
+        JsonNode cluster = json.readTree("""
                 {"agents": [
                   {"address": "this host", "status": {"node": "a", "interfaces": {"eth0": ["10.0.0.10/24"]},
                    "swarm": {"enabled": true, "state": "DOCKER_DOWN"}, "instances": [
@@ -224,9 +234,9 @@ class OperatorTest {
                     {"name": "VI_1", "state": "BACKUP", "effectivePriority": 80, "addresses": ["10.0.0.70/24"]}]}},
                   {"address": "10.0.0.4", "error": "connection refused"}]}""");
 
-        List<ClusterReport.Agent> agents = Reports.cluster(all, Instant.EPOCH).agents();
-        assertThat(ClusterStatusText.of(
-                        new ClusterReport(agents, List.of(), List.of(), true, Instant.EPOCH), ONE_O_CLOCK))
+        List<ClusterReport.Agent> agents =
+                Reports.cluster(cluster, Instant.EPOCH).agents();
+        assertThat(ClusterStatusText.of(new ClusterReport(agents, List.of(), List.of(), true, Instant.EPOCH), CLOCK))
                 .isEqualTo("""
                 ADDRESS    HOST  SINCE                           NEXT
                 10.0.0.9   a     9 min ago (12:50:00)            b
@@ -244,17 +254,16 @@ class OperatorTest {
                 """);
     }
 
-    /** What is wrong the agents judge, and the same words stand in every view. */
     @Test
-    void problemsAreToldOnceWithWhatMendsThem() throws IOException {
+    void statusPrintsProblemOfSeveralHostsOnceWithRemedy() throws IOException {
         String problem = """
                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm",
                               "text": "the Swarm has no leader", "remedy": "holdfast doctor"}]""";
-        JsonNode all = json.readTree("""
+        JsonNode cluster = json.readTree("""
                 {"agents": [{"address": "this host", "status": {"node": "a", %1$s}}, {"address": "b", "status": {"node": "b", %1$s}}]}
                 """.formatted(problem));
 
-        assertThat(ClusterStatusText.of(Reports.cluster(all, ONE_O_CLOCK.instant()), ONE_O_CLOCK))
+        assertThat(ClusterStatusText.of(Reports.cluster(cluster, CLOCK.instant()), CLOCK))
                 .endsWith("""
 
                         error: the Swarm has no leader [swarm-no-leader]
@@ -263,7 +272,7 @@ class OperatorTest {
     }
 
     @Test
-    void theStatusOfOneHostIsAskedForByItsName() {
+    void statusSelectsClusterOrHostFromArguments() {
         for (String[] line : new String[][] {{}, {"status"}, {"status", "--all"}}) {
             out.getBuffer().setLength(0);
             assertThat(run(Terminal.NONE, line)).isEqualTo(ExitCode.DONE);
@@ -271,18 +280,17 @@ class OperatorTest {
                     .contains("a and b", "10.0.0.3   not responding (connection refused)")
                     .doesNotContain("\u001b");
         }
-        assertThat(run(new Somebody(Optional.empty(), true, new AtomicInteger(1)), "status"))
-                .isEqualTo(ExitCode.DONE);
+        assertThat(run(withColours(), "status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("\u001b[32mMASTER\u001b[0m", "\u001b[31mnot responding\u001b[0m");
         for (String host : List.of("b", "10.0.0.2")) {
             out.getBuffer().setLength(0);
             assertThat(run(Terminal.NONE, "status", host)).isEqualTo(ExitCode.DONE);
             assertThat(out.toString()).startsWith("b: holdfast 1\n").contains("VI_1, last change: r\n");
         }
-        assertThat(asked).containsOnly("status-all");
+        assertThat(receivedCommands).containsOnly("status-all");
         assertThat(run(Terminal.NONE, "status", "localhost")).isEqualTo(ExitCode.DONE);
         assertThat(run(Terminal.NONE, "status", "--json")).isEqualTo(ExitCode.DONE);
-        assertThat(asked).endsWith("status", "status");
+        assertThat(receivedCommands).endsWith("status", "status");
         assertThat(run(Terminal.NONE, "status", "10.0.0.3")).isEqualTo(ExitCode.FAILED);
         assertThat(run(Terminal.NONE, "status", "d")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())
@@ -292,17 +300,16 @@ class OperatorTest {
     }
 
     @Test
-    void aWatchIsDrawnUntilItIsEndedAndNeedsATerminal() {
+    void watchRequiresTerminalAndRefreshesUntilStopped() {
         assertThat(run(Terminal.NONE, "status", "--watch")).isEqualTo(ExitCode.FAILED);
-        assertThat(asked).isEmpty();
-        assertThat(run(new Somebody(Optional.empty(), false, new AtomicInteger(3)), "--watch"))
-                .isEqualTo(ExitCode.DONE);
-        assertThat(asked).containsExactly("status-all", "status-all", "status-all");
+        assertThat(receivedCommands).isEmpty();
+        assertThat(run(withoutInput(3), "--watch")).isEqualTo(ExitCode.DONE);
+        assertThat(receivedCommands).containsExactly("status-all", "status-all", "status-all");
         assertThat(out.toString()).startsWith("\u001b[H\u001b[2J");
     }
 
     @Test
-    void theCompletionIsAScriptThatBashUnderstandsAndThatKnowsTheCommands() throws Exception {
+    void completionScriptCompletesCommandsInBash() throws Exception {
         Cli cli = new Cli((_, _, _) -> {}, new PrintWriter(out), new PrintWriter(err));
         assertThat(cli.run("completion", "bash")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("complete -F", "handover", "maintenance");

@@ -8,24 +8,28 @@ import java.io.StringWriter;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests that untrusted text cannot send control characters to the user's terminal through {@link Output}. */
 class OutputTest {
 
-    /** Escape, return, backspace, bell, the one-byte CSI, a line separator, right-to-left override and an invisible tag. */
+    /**
+     * The code points are ESC, CR, backspace, bell, CSI, line separator, right-to-left override and an invisible
+     * tag.
+     */
     @ParameterizedTest
     @ValueSource(ints = {0x1b, 0x0d, 0x08, 0x07, 0x9b, 0x2028, 0x202e, 0xe0041})
-    void noWayOutPassesACharacterThatControlsTheTerminal(int character) {
-        String bad = Character.toString(character);
+    void replacesControlCharactersInEveryKindOfOutput(int character) {
+        String control = Character.toString(character);
         StringWriter screen = new StringWriter();
         PrintWriter writer = new PrintWriter(screen);
         Output output = new Output(writer, writer, Terminal.NONE);
 
-        output.text("text" + bad + "ü\n");
-        output.out().println("line" + bad);
-        output.json(TextNode.valueOf("json" + bad));
-        var _ = new Cli((_, _, _) -> {}, writer, writer).run("error" + bad + "x");
+        output.text("text" + control + "ü\n");
+        output.out().println("line" + control);
+        output.json(TextNode.valueOf("json" + control));
+        var _ = new Cli((_, _, _) -> {}, writer, writer).run("error" + control + "x");
 
         assertThat(screen.toString())
                 .contains("text?ü\nline?\n", "json", "error")
-                .doesNotContain(bad);
+                .doesNotContain(control);
     }
 }

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands in a pipe of the shell, as processes of their own: a pipe can be read only once. */
+/**
+ * Tests that a configuration can be read from a pipe, which unlike a file can be read only once. Each command
+ * runs in its own JVM.
+ */
 @Timeout(120)
 class PipeTest {
     @TempDir
@@ -31,16 +34,18 @@ class PipeTest {
         return new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT);
     }
 
-    private static String piped(int exitCode, ProcessBuilder... commands) throws IOException, InterruptedException {
+    /** Runs the pipeline, asserts the last command's exit code, and returns its output. */
+    private static String runPipeline(int expectedExitCode, ProcessBuilder... commands)
+            throws IOException, InterruptedException {
         Process last = ProcessBuilder.startPipeline(List.of(commands)).getLast();
-        String said = new String(last.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String output = new String(last.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(last.waitFor(60, TimeUnit.SECONDS)).isTrue();
-        assertThat(last.exitValue()).as(said).isEqualTo(exitCode);
-        return said;
+        assertThat(last.exitValue()).as(output).isEqualTo(expectedExitCode);
+        return output;
     }
 
     @Test
-    void whatImportWritesIsReadByCheckFromAPipe() throws Exception {
+    void checkReadsOutputOfImportFromPipe() throws Exception {
         Path original = Files.writeString(folder.resolve("keepalived.conf"), """
                 vrrp_instance VI_1 {
                     interface lo
@@ -50,13 +55,13 @@ class PipeTest {
                     }
                 }
                 """);
-        piped(0, holdfast("import", original.toString()), holdfast("check", "-c", "/dev/stdin"));
+        runPipeline(0, holdfast("import", original.toString()), holdfast("check", "-c", "/dev/stdin"));
     }
 
     @Test
-    void aFaultInAPipeHasItsLine() throws Exception {
+    void reportsLineNumberOfFaultInPipedInput() throws Exception {
         ProcessBuilder check = holdfast("check", "-c", "/dev/stdin").redirectErrorStream(true);
-        String said = piped(3, new ProcessBuilder("printf", "holdfast {\n\n  hppt = 1\n}\n"), check);
-        assertThat(said).contains("/dev/stdin:3: holdfast.hppt is not a key");
+        String output = runPipeline(3, new ProcessBuilder("printf", "holdfast {\n\n  hppt = 1\n}\n"), check);
+        assertThat(output).contains("/dev/stdin:3: holdfast.hppt is not a key");
     }
 }

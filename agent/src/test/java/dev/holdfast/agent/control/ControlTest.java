@@ -30,96 +30,100 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests {@link ControlServer}, {@link ControlClient} and {@link RunDir} over real Unix sockets, with the stub
+ * commands that {@link #openServer} defines.
+ */
 @Timeout(30)
 class ControlTest {
-    /** How long a client may take, where it means well. */
-    private static final Duration PATIENT = Duration.ofSeconds(20);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
 
-    private static final Duration IMPATIENT = Duration.ofMillis(600);
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(600);
+    private static final int MAX_SOCKET_PATH_BYTES = 106;
 
     @TempDir
     private Path folder;
 
-    private final CountDownLatch never = new CountDownLatch(1);
-    private final AtomicInteger statuses = new AtomicInteger();
+    private final CountDownLatch testFinished = new CountDownLatch(1);
+    private final AtomicInteger statusCalls = new AtomicInteger();
     private RunDir runDir;
     private ControlServer server;
 
     @BeforeEach
     void open() throws IOException {
         runDir = RunDir.take(folder.resolve("run"));
-        server = openServer(PATIENT);
+        server = openServer(LONG_TIMEOUT);
     }
 
     @AfterEach
     void close() throws IOException {
-        never.countDown();
+        testFinished.countDown();
         server.close();
         runDir.close();
     }
 
     @Test
-    void aCommandIsAnswered() throws ControlException {
+    void returnsResultOfCommand() throws ControlException {
         assertThat(new ControlClient(runDir.path()).ask("hello", JsonNode.class).asText())
                 .isEqualTo("world");
     }
 
     @Test
-    void aRefusalReachesTheClientInWords() {
+    void passesErrorMessageToClient() {
         assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("refuse", JsonNode.class))
                 .isInstanceOf(ControlException.class)
                 .hasMessage("not today");
     }
 
     @Test
-    void anUnknownCommandNamesTheKnownOnes() {
+    void listsKnownCommandsForUnknownCommand() {
         assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("selfdestruct", JsonNode.class))
                 .hasMessageContaining("\"selfdestruct\"")
                 .hasMessageContaining("hello");
     }
 
     @Test
-    void aFailureInsideIsNotShownToTheClient() {
+    void hidesUnexpectedExceptionFromClient() {
         assertThatThrownBy(() -> new ControlClient(runDir.path()).ask("break", JsonNode.class))
                 .hasMessage("the agent failed to answer; its log says why");
     }
 
     @Test
-    void theSocketIsForItsOwnerAlone() throws IOException {
+    void restrictsControlSocketToOwner() throws IOException {
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(RunDir.socket(runDir.path()))))
                 .isEqualTo("rw-------");
     }
 
     @Test
-    void everybodyIsToldTheStatusAndNothingElse() throws Exception {
-        Path everybodys = RunDir.statusSocket(runDir.path());
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(everybodys)))
+    void publicSocketAcceptsOnlyReadOnlyCommands() throws Exception {
+        Path publicSocket = RunDir.statusSocket(runDir.path());
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(publicSocket)))
                 .isEqualTo("rw-rw-rw-");
-        assertThat(raw(everybodys, "{\"command\":\"status\"}\n")).isEqualTo("{\"ok\":true,\"result\":1}\n");
-        assertThat(raw(everybodys, "{\"command\":\"handover\"}\n"))
+        assertThat(sendRaw(publicSocket, "{\"command\":\"status\"}\n")).isEqualTo("{\"ok\":true,\"result\":1}\n");
+        assertThat(sendRaw(publicSocket, "{\"command\":\"handover\"}\n"))
                 .contains("\"ok\":false", "unknown command \\\"handover\\\"; this socket accepts: status");
     }
 
-    /** Or any user of the host could keep the agent busy. */
+    /** Without the cache, any local user could overload the agent. */
     @Test
-    void howeverManyAskTheStatusIsMadeOnceASecondForThem() throws Exception {
+    void cachesStatusForOneSecondOnPublicSocket() throws Exception {
         long start = System.nanoTime();
         for (int i = 0; i < 20; i++) {
-            raw(RunDir.statusSocket(runDir.path()), "{\"command\":\"status\"}\n");
+            sendRaw(RunDir.statusSocket(runDir.path()), "{\"command\":\"status\"}\n");
         }
-        assertThat(statuses.get())
+        assertThat(statusCalls.get())
                 .isBetween(
                         1, 1 + (int) Duration.ofNanos(System.nanoTime() - start).toSeconds());
-        int before = statuses.get();
+        int before = statusCalls.get();
         assertThat(new ControlClient(runDir.path())
                         .ask("status", JsonNode.class)
                         .asInt())
-                .as("what the agent's own user is told")
+                .as("the control socket bypasses the cache")
                 .isEqualTo(before + 1);
     }
 
     @Test
-    void whatIsNextIsSaidWhereNothingRuns() throws IOException {
+    void suggestsInitOrStartWhenAgentIsNotRunning() throws IOException {
         Path configuration = folder.resolve("holdfast.conf");
         assertThat(ControlClient.notRunning(RunDir.DEFAULT, configuration)).endsWith("sudo holdfast init");
         Files.writeString(configuration, "# nothing yet\n\n");
@@ -129,19 +133,19 @@ class ControlTest {
     }
 
     @Test
-    void aStaleSocketFileIsReplaced() throws Exception {
+    void replacesStaleSocketFile() throws Exception {
         server.close();
         try (var stale = java.nio.channels.ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             stale.bind(UnixDomainSocketAddress.of(RunDir.socket(runDir.path())));
         }
         assertThat(RunDir.socket(runDir.path())).exists();
-        server = openServer(PATIENT);
+        server = openServer(LONG_TIMEOUT);
         assertThat(new ControlClient(runDir.path()).ask("hello", JsonNode.class).asText())
                 .isEqualTo("world");
     }
 
     @Test
-    void closingRemovesTheSockets() {
+    void removesSocketsOnClose() {
         server.close();
         assertThat(RunDir.socket(runDir.path())).doesNotExist();
         assertThat(RunDir.statusSocket(runDir.path())).doesNotExist();
@@ -150,26 +154,29 @@ class ControlTest {
     }
 
     @Test
-    void aSecondAgentIsRefusedTheRunDir() {
+    void rejectsSecondLockOnRunDir() {
         assertThatThrownBy(() -> RunDir.take(runDir.path()))
                 .isInstanceOf(IOException.class)
                 .hasMessage("another agent runs with the run-dir " + runDir.path());
     }
 
     @Test
-    void aRunDirThatCanNotBeMadeIsSaidSo() throws IOException {
+    void reportsRunDirThatCannotBeCreated() throws IOException {
         Path file = Files.createFile(folder.resolve("file"));
         assertThatThrownBy(() -> RunDir.take(file.resolve("run")))
                 .hasMessageStartingWith("the run-dir " + file.resolve("run") + " can't be used");
     }
 
-    /** The sockets open after the first advert. An agent that failed only then would take the address at each restart. */
+    /**
+     * The path must be checked early. The sockets open after VRRP has started, so an agent that failed only then
+     * would briefly take the virtual address on every restart.
+     */
     @Test
-    void aRunDirThatIsTooLongForASocketIsRefusedAtOnce() throws IOException {
-        Path longest =
-                folder.resolve("x".repeat(106 - RunDir.socket(folder).toString().length() - 1));
-        try (RunDir taken = RunDir.take(longest);
-                var _ = taken.listen(RunDir.socket(longest), _ -> {})) {
+    void rejectsRunDirTooLongForSocketPath() throws IOException {
+        Path longest = folder.resolve("x"
+                .repeat(MAX_SOCKET_PATH_BYTES - RunDir.socket(folder).toString().length() - 1));
+        try (RunDir locked = RunDir.take(longest);
+                var _ = locked.listen(RunDir.socket(longest), _ -> {})) {
             SocketChannel.open(UnixDomainSocketAddress.of(RunDir.socket(longest)))
                     .close();
         }
@@ -177,7 +184,7 @@ class ControlTest {
     }
 
     @Test
-    void aFifoInPlaceOfItsLockIsNotWaitedFor() throws Exception {
+    void doesNotBlockIfLockFileIsFifo() throws Exception {
         Path other = Files.createDirectory(folder.resolve("other"));
         assertThat(new ProcessBuilder("mkfifo", other.resolve("lock").toString())
                         .start()
@@ -192,26 +199,26 @@ class ControlTest {
         "'{\"command\":3\n', the request is not JSON",
         "'[]\n', unknown command"
     })
-    void whatIsNoRequestIsRefused(String request, String error) throws IOException {
-        assertThat(raw(request)).contains("\"ok\":false", error);
+    void rejectsMalformedRequest(String request, String error) throws IOException {
+        assertThat(sendRaw(request)).contains("\"ok\":false", error);
     }
 
     @Test
-    void aRequestThatIsTooLongIsRefused() throws IOException {
-        assertThat(raw("x".repeat(ControlServer.MAX_REQUEST))).contains("at most " + ControlServer.MAX_REQUEST);
+    void rejectsOversizedRequest() throws IOException {
+        assertThat(sendRaw("x".repeat(ControlServer.MAX_REQUEST))).contains("at most " + ControlServer.MAX_REQUEST);
     }
 
     @Test
-    void silentClientsAreCutOffAndHarmNobody() throws Exception {
+    void disconnectsIdleClientsAndKeepsServing() throws Exception {
         server.close();
-        server = openServer(IMPATIENT);
-        List<SocketChannel> silent = new ArrayList<>();
+        server = openServer(SHORT_TIMEOUT);
+        List<SocketChannel> idleClients = new ArrayList<>();
         try {
-            // More of them than are served at once.
+            // Open more connections than the server's limit of 16.
             for (int i = 0; i < 20; i++) {
-                silent.add(connect());
+                idleClients.add(connect());
             }
-            for (SocketChannel channel : silent) {
+            for (SocketChannel channel : idleClients) {
                 assertThat(channel.read(ByteBuffer.allocate(1))).isEqualTo(-1);
             }
             Awaitility.await()
@@ -221,18 +228,18 @@ class ControlTest {
                             .asText()
                             .equals("world"));
         } finally {
-            for (SocketChannel channel : silent) {
+            for (SocketChannel channel : idleClients) {
                 channel.close();
             }
         }
     }
 
     @Test
-    void aClientThatReadsNothingIsCutOff() throws Exception {
+    void keepsServingWhileClientDoesNotReadResponse() throws Exception {
         server.close();
-        server = openServer(IMPATIENT);
-        try (SocketChannel lazy = connect()) {
-            lazy.write(ByteBuffer.wrap("{\"command\":\"long\"}\n".getBytes(StandardCharsets.UTF_8)));
+        server = openServer(SHORT_TIMEOUT);
+        try (SocketChannel stalledClient = connect()) {
+            stalledClient.write(ByteBuffer.wrap("{\"command\":\"long\"}\n".getBytes(StandardCharsets.UTF_8)));
             Awaitility.await()
                     .ignoreExceptions()
                     .until(() -> new ControlClient(runDir.path())
@@ -243,19 +250,19 @@ class ControlTest {
     }
 
     @Test
-    void theClientDoesNotWaitForEver() {
+    void clientTimesOutIfCommandHangs() {
         assertThatThrownBy(() -> new ControlClient(runDir.path(), Duration.ofMillis(200)).ask("hang", JsonNode.class))
                 .hasMessageContaining("did not answer within");
     }
 
-    private ControlServer openServer(Duration limit) throws IOException {
+    private ControlServer openServer(Duration clientTimeout) throws IOException {
         return ControlServer.open(
                 runDir,
                 Map.of(
                         "hello",
                         _ -> JsonNodeFactory.instance.textNode("world"),
                         "status",
-                        _ -> JsonNodeFactory.instance.numberNode(statuses.incrementAndGet()),
+                        _ -> JsonNodeFactory.instance.numberNode(statusCalls.incrementAndGet()),
                         "handover",
                         _ -> JsonNodeFactory.instance.nullNode(),
                         "refuse",
@@ -268,12 +275,12 @@ class ControlTest {
                         },
                         "hang",
                         _ -> {
-                            never.await();
+                            testFinished.await();
                             return JsonNodeFactory.instance.nullNode();
                         },
                         "long",
                         _ -> JsonNodeFactory.instance.textNode("x".repeat(8 << 20))),
-                limit);
+                clientTimeout);
     }
 
     private SocketChannel connect() throws IOException {
@@ -286,21 +293,21 @@ class ControlTest {
         return channel;
     }
 
-    private String raw(String request) throws IOException {
-        return raw(RunDir.socket(runDir.path()), request);
+    private String sendRaw(String request) throws IOException {
+        return sendRaw(RunDir.socket(runDir.path()), request);
     }
 
-    private static String raw(Path socket, String request) throws IOException {
+    private static String sendRaw(Path socket, String request) throws IOException {
         try (SocketChannel channel = connect(socket)) {
             channel.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.UTF_8)));
             channel.shutdownOutput();
-            ByteArrayOutputStream all = new ByteArrayOutputStream();
+            ByteArrayOutputStream response = new ByteArrayOutputStream();
             ByteBuffer buffer = ByteBuffer.allocate(1024);
             while (channel.read(buffer) >= 0) {
-                all.write(buffer.array(), 0, buffer.position());
+                response.write(buffer.array(), 0, buffer.position());
                 buffer.clear();
             }
-            return all.toString(StandardCharsets.UTF_8);
+            return response.toString(StandardCharsets.UTF_8);
         }
     }
 }

@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests that {@link StateFile} writes each change in the background and retries after a failure. */
 class StateFileTest {
     @TempDir
     private Path folder;
@@ -18,7 +19,7 @@ class StateFileTest {
     private final AtomicReference<String> content = new AtomicReference<>("INSTANCE VI_1 INIT 100\n");
 
     @Test
-    void theFileFollowsTheContent() {
+    void rewritesFileAfterChange() {
         try (StateFile state = new StateFile(folder, content::get)) {
             await().until(() -> read(folder.resolve("state")).equals("INSTANCE VI_1 INIT 100\n"));
             content.set("INSTANCE VI_1 MASTER 100\n");
@@ -28,7 +29,7 @@ class StateFileTest {
     }
 
     @Test
-    void theLastChangeIsWrittenBeforeTheEnd() {
+    void writesPendingChangeOnClose() {
         StateFile state = new StateFile(folder, content::get);
         content.set("last\n");
         state.changed();
@@ -37,8 +38,8 @@ class StateFileTest {
     }
 
     @Test
-    void aFolderThatRefusesIsTriedAgain() throws Exception {
-        // Root may write anywhere: what stands in the way must be no matter of permissions.
+    void retriesFailedWrite() throws Exception {
+        // A non-empty directory in place of the file makes the write fail even for root, unlike permissions.
         Files.createDirectories(folder.resolve("state/in-the-way"));
         try (StateFile state = new StateFile(folder, content::get, Duration.ofMillis(50))) {
             state.changed();

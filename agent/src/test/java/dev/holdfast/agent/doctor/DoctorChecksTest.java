@@ -23,14 +23,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Tests the individual checks of {@link Doctor} with made-up interfaces, adverts and system settings. In the
+ * tables, the last column is the expected result, usually the labels of the findings.
+ */
 class DoctorChecksTest {
-    /** Holds 10.0.0.70/24 on eth0 with id 51. */
+    /** An instance with the address 10.0.0.70/24 on eth0 and the virtual router id 51. */
     private static final InstanceSpec SPEC = Fixtures.spec("VI_1", 51, 100);
 
-    private static final ConfigFix SETTING = new ConfigFix(Path.of("/etc/holdfast/holdfast.conf"), true);
+    private static final ConfigFix CONFIG_FIX = new ConfigFix(Path.of("/etc/holdfast/holdfast.conf"), true);
 
     private static List<String> labels(List<Finding> findings) {
-        return findings.stream().map(each -> each.code().label()).toList();
+        return findings.stream().map(finding -> finding.code().label()).toList();
     }
 
     private static ObservedAdvert advert(String source, int id, int priority, String... addresses) {
@@ -53,64 +57,68 @@ class DoctorChecksTest {
             eth0, true,  true,  10.0.0.60/24,              ''
             eth0, true,  true,  10.0.0.60/24 10.0.0.70/24, ''
             """)
-    void interfaces(String name, boolean up, boolean carrier, String addresses, String expected) {
-        InterfaceInfo card = new InterfaceInfo(
+    void reportsMissingDownOrMisaddressedInterface(
+            String name, boolean up, boolean carrier, String addresses, String expected) {
+        InterfaceInfo nic = new InterfaceInfo(
                 2,
                 name,
                 up,
                 carrier,
                 Stream.of(addresses.split(" ", -1)).map(VipAddress::parse).toList());
         Set<IpAddress> virtual = Set.of(IpAddress.parse("10.0.0.70"));
-        assertThat(String.join(" ", labels(InterfaceCheck.card(SPEC, List.of(card), virtual, SETTING))))
+        assertThat(String.join(" ", labels(InterfaceCheck.card(SPEC, List.of(nic), virtual, CONFIG_FIX))))
                 .isEqualTo(expected);
     }
 
     @Test
-    void aFloatingAddressNeedsNoNetworkOnTheInterface() {
+    void acceptsHostRouteOutsideInterfaceSubnet() {
         InstanceSpec spec = InstanceSpec.builder("VI_1", "eth0", 51)
                 .addresses(List.of(VipAddress.parse("203.0.113.10/32")))
                 .build();
-        InterfaceInfo card = new InterfaceInfo(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.60/24")));
-        assertThat(InterfaceCheck.card(spec, List.of(card), Set.of(), SETTING)).isEmpty();
+        InterfaceInfo nic = new InterfaceInfo(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.60/24")));
+        assertThat(InterfaceCheck.card(spec, List.of(nic), Set.of(), CONFIG_FIX))
+                .isEmpty();
     }
 
     @Test
-    void anInterfaceThatIsAPortOfABridge() {
-        assertThat(InterfaceCheck.port(SPEC, _ -> Optional.empty(), SETTING)).isEmpty();
-        List<Finding> port =
-                InterfaceCheck.port(SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), SETTING);
-        assertThat(labels(port)).containsExactly("interface-is-port");
-        assertThat(port.getFirst().remedy().getFirst()).contains("write br0 as interface of VI_1");
+    void reportsInterfaceThatIsBridgePort() {
+        assertThat(InterfaceCheck.port(SPEC, _ -> Optional.empty(), CONFIG_FIX)).isEmpty();
+        List<Finding> findings = InterfaceCheck.port(
+                SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), CONFIG_FIX);
+        assertThat(labels(findings)).containsExactly("interface-is-port");
+        assertThat(findings.getFirst().remedy().getFirst()).contains("write br0 as interface of VI_1");
     }
 
     @Test
-    void anIdIsTakenWhereAnotherRouterAdvertisesOtherAddressesWithIt() {
-        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), SETTING))
+    void reportsRouterIdUsedForOtherAddresses() {
+        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), CONFIG_FIX))
                 .isEmpty();
-        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
+        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), CONFIG_FIX))
                 .isEmpty();
-        List<Finding> taken = OtherRoutersCheck.adverts(
+        List<Finding> findings = OtherRoutersCheck.adverts(
                 SPEC,
                 List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
-                SETTING);
-        assertThat(labels(taken)).containsExactly("vrid-in-use");
-        assertThat(taken.getFirst().text()).contains("10.0.0.1 uses", "10.0.0.99");
-        assertThat(taken.getFirst().remedy().getFirst())
+                CONFIG_FIX);
+        assertThat(labels(findings)).containsExactly("vrid-in-use");
+        assertThat(findings.getFirst().text()).contains("10.0.0.1 uses", "10.0.0.99");
+        assertThat(findings.getFirst().remedy().getFirst())
                 .startsWith(
                         "printf '\\n%s\\n' 'holdfast.vrrp.instances.VI_1.virtual-router-id = 53' >> /etc/holdfast/holdfast.conf")
                 .contains("on all hosts; stop the BACKUPs first");
     }
 
     @Test
-    void twoWhoAdvertiseTheSameAddressesAreTwoMastersUnlessOneResigns() {
-        ObservedAdvert one = advert("10.0.0.61", 51, 90, "10.0.0.70");
+    void reportsTwoMastersUnlessOneIsResigning() {
+        ObservedAdvert master = advert("10.0.0.61", 51, 90, "10.0.0.70");
         assertThat(labels(OtherRoutersCheck.adverts(
-                        SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
+                        SPEC, List.of(master, advert("10.0.0.62", 51, 80, "10.0.0.70")), CONFIG_FIX)))
                 .containsExactly("two-masters");
-        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
+        assertThat(OtherRoutersCheck.adverts(
+                        SPEC, List.of(master, advert("10.0.0.62", 51, 0, "10.0.0.70")), CONFIG_FIX))
                 .isEmpty();
     }
 
+    /** The capability bits are 0x1000 for NET_ADMIN, 0x2000 for NET_RAW and 0x800000 for SYS_NICE. */
     @ParameterizedTest
     @CsvSource(textBlock = """
             ffffffffffffffff, true,  ''
@@ -120,39 +128,39 @@ class DoctorChecksTest {
             2000,             false, capability-missing
             0,                true,  capability-missing capability-missing real-time-refused
             """)
-    void capabilities(String set, boolean realTime, String expected) {
-        long effective = Long.parseUnsignedLong(set, 16);
+    void reportsMissingCapabilities(String hexBits, boolean realTime, String expected) {
+        long effective = Long.parseUnsignedLong(hexBits, 16);
         assertThat(String.join(" ", labels(SystemSettingsCheck.capabilities(effective, realTime))))
                 .isEqualTo(expected);
     }
 
     @Test
-    void arpThatIsNeverAnsweredIsComplainedOf() {
+    void reportsSysctlThatSuppressesArpReplies() {
         Map<String, String> kernel = Map.of("net.ipv4.conf.all.arp_ignore", "8", "net.ipv4.conf.eth0.arp_ignore", "1");
         assertThat(SystemSettingsCheck.kernel(SPEC, key -> Optional.ofNullable(kernel.get(key))))
-                .extracting(found -> String.join("\n", found.remedy()))
+                .extracting(finding -> String.join("\n", finding.remedy()))
                 .containsExactly("sysctl -w net.ipv4.conf.all.arp_ignore=0");
         assertThat(SystemSettingsCheck.kernel(SPEC, _ -> Optional.of("1"))).isEmpty();
     }
 
     @Test
-    void theDotOfAVlanIsASlashForSysctl() {
+    void writesVlanDotAsSlashInSysctlName() {
         InstanceSpec vlan = InstanceSpec.builder("VI_1", "eth0.100", 51)
                 .addresses(SPEC.addresses())
                 .build();
         assertThat(SystemSettingsCheck.kernel(vlan, _ -> Optional.of("8")))
-                .extracting(found -> String.join("\n", found.remedy()))
+                .extracting(finding -> String.join("\n", finding.remedy()))
                 .contains("sysctl -w net.ipv4.conf.eth0/100.arp_ignore=0");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"KeepConfiguration=static", " KeepConfiguration = yes "})
-    void networkdThatKeepsAddressesIsLeftAlone(String line) {
+    void reportsNetworkdUnlessItKeepsAddresses(String line) {
         String link = "ADMIN_STATE=configured\nNETWORK_FILE=/etc/systemd/network/10-lan.network\n";
         assertThat(SystemSettingsCheck.networkd("eth0", link, "[Network]\n" + line + "\n"))
                 .isEmpty();
         assertThat(SystemSettingsCheck.networkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
-                .extracting(found -> String.join("\n", found.remedy()))
+                .extracting(finding -> String.join("\n", finding.remedy()))
                 .containsExactly("mkdir -p /etc/systemd/network/10-lan.network.d && printf"
                         + " '[Network]\\nKeepConfiguration=static\\n' >"
                         + " /etc/systemd/network/10-lan.network.d/holdfast.conf && networkctl reload");
@@ -161,7 +169,7 @@ class DoctorChecksTest {
     }
 
     @Test
-    void aKeepalivedBesideUsIsComplainedOfWhereItHasOurRouter() {
+    void reportsKeepalivedWithSameRouterId() {
         assertThat(labels(OtherRoutersCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
                 .containsExactly("keepalived-beside");
         assertThat(OtherRoutersCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
@@ -175,7 +183,7 @@ class DoctorChecksTest {
             keepalived --use-file=/a.conf,   /a.conf
             keepalived --use-file /a.conf,   /a.conf
             """)
-    void keepalivedsConfiguration(String commandLine, Path expected) {
+    void findsKeepalivedConfigurationInCommandLine(String commandLine, Path expected) {
         assertThat(HostFacts.configuration(commandLine.replace(' ', '\0'))).isEqualTo(expected);
     }
 
@@ -186,21 +194,14 @@ class DoctorChecksTest {
             true,  true,  true,  script-writable-by-others
             true,  true,  false, ''
             """)
-    void programs(boolean exists, boolean executable, boolean writable, String expected) {
-        assertThat(String.join(
-                        " ",
-                        labels(ScriptCheck.check(new ScriptCheck.Program(
-                                Path.of("/x"),
-                                exists,
-                                executable,
-                                writable
-                                        ? Optional.of(new UnsafeScriptPath(
-                                                Path.of("/x"),
-                                                ScriptWritePolicy.GROUP,
-                                                "any user can change /x",
-                                                "chmod"))
-                                        : Optional.empty(),
-                                ScriptWritePolicy.GROUP)))))
-                .isEqualTo(expected);
+    void reportsMissingNonExecutableOrWritableScript(
+            boolean exists, boolean executable, boolean writable, String expected) {
+        Path path = Path.of("/x");
+        UnsafeScriptPath unsafe =
+                new UnsafeScriptPath(path, ScriptWritePolicy.GROUP, "any user can change /x", "chmod");
+        ScriptCheck.Program program = new ScriptCheck.Program(
+                path, exists, executable, writable ? Optional.of(unsafe) : Optional.empty(), ScriptWritePolicy.GROUP);
+
+        assertThat(String.join(" ", labels(ScriptCheck.check(program)))).isEqualTo(expected);
     }
 }

@@ -3,21 +3,25 @@ package dev.holdfast.agent.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The firewalls that lab hosts do not have. */
+/**
+ * Tests the commands that {@link FirewallAdvice} suggests for firewalls that the end-to-end tests do not cover.
+ */
 class FirewallAdviceTest {
-    private static String fix(Map<String, String> outputs) {
-        RequiredTraffic overlay = new RequiredTraffic("packets", 17, 4789, "");
-        return new FirewallAdvice(command -> outputs.getOrDefault(command, ""))
-                .problem(new FirewallProbes.Lost(overlay, "b", "a", "10.0.0.61", true, false)).remedy().stream()
-                        .collect(Collectors.joining("\n"));
+    /** Returns the remedy for a lost inbound overlay packet, given the output of each firewall command. */
+    private static String remedyFor(Map<String, String> outputs) {
+        RequiredTraffic overlay = RequiredTraffic.udp("packets", RequiredTraffic.OVERLAY_PORT);
+        boolean inbound = true;
+        boolean droppedBySender = false;
+        FirewallProbes.Lost lost = new FirewallProbes.Lost(overlay, "b", "a", "10.0.0.61", inbound, droppedBySender);
+        FirewallAdvice advice = new FirewallAdvice(command -> outputs.getOrDefault(command, ""));
+        return String.join("\n", advice.problem(lost).remedy());
     }
 
     @Test
-    void firewalld() {
-        assertThat(fix(Map.of("iptables -S INPUT", "-P INPUT ACCEPT\n", "nft list chains", """
+    void suggestsFirewalldRuleWithoutReload() {
+        assertThat(remedyFor(Map.of("iptables -S INPUT", "-P INPUT ACCEPT\n", "nft list chains", """
                 table inet firewalld {
                   chain filter_INPUT {
                     type filter hook input priority filter + 10; policy accept;
@@ -29,8 +33,8 @@ class FirewallAdviceTest {
     }
 
     @Test
-    void ufw() {
-        assertThat(fix(Map.of(
+    void suggestsUfwRuleRestrictedToSender() {
+        assertThat(remedyFor(Map.of(
                         "iptables -S INPUT",
                         "-P INPUT DROP\n-A INPUT -j ufw-before-input",
                         "ufw status",
@@ -39,7 +43,7 @@ class FirewallAdviceTest {
     }
 
     @Test
-    void none() {
-        assertThat(fix(Map.of())).contains("the switch or the cloud's firewall");
+    void pointsToNetworkIfHostHasNoFirewall() {
+        assertThat(remedyFor(Map.of())).contains("the switch or the cloud's firewall");
     }
 }

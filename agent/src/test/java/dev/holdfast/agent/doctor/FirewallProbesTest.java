@@ -12,39 +12,69 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Not even an agent can aim test packets at a host or port of its choice. No packet is sent here. */
+/**
+ * Tests that another agent cannot make {@link FirewallProbes} send packets to a host or port of its choice. The
+ * tests send no packets.
+ */
 class FirewallProbesTest {
+    private static final String CONFIGURED_PEER = "203.0.113.2";
+    /** A multicast group and a UDP port that the configuration does not use, as {@link RequiredTraffic#id}s. */
+    private static final List<String> UNCONFIGURED_TRAFFIC = List.of("112/0/224.0.0.1", "17/53/");
 
-    @Test
-    void onlyThisHostsOwnSettingsDecideWhatIsSent(@TempDir Path folder) throws Exception {
+    private FirewallProbes probes;
+    private String ownAddress;
+    private int nextToken;
+
+    @BeforeEach
+    void createProbes(@TempDir Path folder) throws Exception {
         HoldfastConfig config = ConfigLoader.load(Files.writeString(folder.resolve("holdfast.conf"), """
                 holdfast.vrrp.instances.VI_1 {
                   interface = eth0, virtual-router-id = 51, addresses = ["203.0.113.70/24"], unicast.peers = ["203.0.113.2"]
                 }"""))
                 .config();
-        FirewallProbes probes = new FirewallProbes(() -> config, Optional::empty);
-        String own = NetworkScan.networkCards().stream()
+        probes = new FirewallProbes(() -> config, Optional::empty);
+        ownAddress = NetworkScan.networkCards().stream()
                 .flatMap(card -> card.addresses().stream())
                 .findFirst()
                 .orElseThrow()
                 .address()
                 .toString();
+    }
 
-        assertThat(ask(probes, "203.0.113.2", own, 1, 0)).isEqualTo(new PeerReply.Probed(List.of()));
-        assertThat(ask(probes, "203.0.113.2", own, 2, 1).objection()).isEqualTo("too-late");
-        assertThat(ask(probes, "example.org", own, 2, 0).objection()).isEqualTo("bad-request");
-        assertThat(ask(probes, "203.0.113.3", own, 2, 0).objection()).isEqualTo("unknown-host");
-        assertThat(ask(probes, "203.0.113.2", "203.0.113.1", 2, 0).objection()).isEqualTo("other-host");
-        assertThat(IntStream.range(2, 200)
-                        .mapToObj(token ->
-                                ask(probes, "203.0.113.2", own, token, 0).objection()))
+    @Test
+    void ignoresTrafficThatIsNotConfigured() {
+        assertThat(startSession(CONFIGURED_PEER, ownAddress)).isEqualTo(new PeerReply.Probed(List.of()));
+    }
+
+    @Test
+    void refusesLaterRoundOfUnknownSession() {
+        assertThat(probe(CONFIGURED_PEER, ownAddress, /* round= */ 1).objection())
+                .isEqualTo("too-late");
+    }
+
+    @Test
+    void refusesHostNamesAndUnknownAddresses() {
+        assertThat(startSession("example.org", ownAddress).objection()).isEqualTo("bad-request");
+        assertThat(startSession("203.0.113.3", ownAddress).objection()).isEqualTo("unknown-host");
+        assertThat(startSession(CONFIGURED_PEER, "203.0.113.1").objection()).isEqualTo("other-host");
+    }
+
+    @Test
+    void limitsConcurrentSessions() {
+        assertThat(IntStream.range(0, 200)
+                        .mapToObj(_ -> startSession(CONFIGURED_PEER, ownAddress).objection()))
                 .contains("too-many-measurements");
     }
 
-    private static PeerReply ask(FirewallProbes probes, String from, String to, int token, int round) {
-        return probes.answer(new PeerRequest.Probe(from, to, token, round, List.of("112/0/224.0.0.1", "17/53/")));
+    private PeerReply startSession(String from, String to) {
+        return probe(from, to, /* round= */ 0);
+    }
+
+    private PeerReply probe(String from, String to, int round) {
+        return probes.answer(new PeerRequest.Probe(from, to, nextToken++, round, UNCONFIGURED_TRAFFIC));
     }
 }

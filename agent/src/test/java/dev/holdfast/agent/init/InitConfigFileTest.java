@@ -31,12 +31,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is proposed from what a host tells, and that the file which comes of it is a good one. */
+/** Tests the values that {@link InitDefaults} derives, and that {@link InitConfigFile} renders a loadable file. */
 class InitConfigFileTest {
-    private static final InterfaceInfo LO = card("lo", true, "127.0.0.1/8");
-    private static final InterfaceInfo ETH0 = card("eth0", true, "10.0.0.60/22", "fd00::60/64");
-    private static final InterfaceInfo ETH1 = card("eth1", true, "192.168.7.60/24");
-    private static final InterfaceInfo DOWN = card("eth2", false, "172.16.0.1/12");
+    private static final InterfaceInfo LO = nic("lo", true, "127.0.0.1/8");
+    private static final InterfaceInfo ETH0 = nic("eth0", true, "10.0.0.60/22", "fd00::60/64");
+    private static final InterfaceInfo ETH1 = nic("eth1", true, "192.168.7.60/24");
+    private static final InterfaceInfo DOWN = nic("eth2", false, "172.16.0.1/12");
     private static final HostSurvey HOST = new HostSurvey(
             "cube01",
             List.of(LO, ETH0, ETH1, DOWN),
@@ -47,27 +47,27 @@ class InitConfigFileTest {
     @TempDir
     private Path folder;
 
-    private static InterfaceInfo card(String name, boolean up, String... addresses) {
+    private static InterfaceInfo nic(String name, boolean up, String... addresses) {
         return new InterfaceInfo(
                 1, name, up, up, Stream.of(addresses).map(VipAddress::parse).toList());
     }
 
-    private static ObservedAdvert router(int id) {
+    private static ObservedAdvert advertWithId(int id) {
         return new ObservedAdvert(IpAddress.parse("10.0.0.9"), id, 100, Set.of(), ObservedAdvert.Settings.USUAL);
     }
 
     @ParameterizedTest
     @CsvSource({
-        "10.0.3.70,     eth0", // in the network of its own address
+        "10.0.3.70,     eth0", // in the interface's subnet
         "fd00::70,      eth0",
         "192.168.7.70,  eth1",
-        "203.0.113.7,   eth1", // by the default route
-        "172.16.0.70,   eth1", // never one that is down
-        "127.0.0.70,    eth1", // nor loopback
+        "203.0.113.7,   eth1", // falls back to the default route
+        "172.16.0.70,   eth1", // skips an interface that is down
+        "127.0.0.70,    eth1", // skips loopback
     })
-    void theInterfaceIsTheOneInWhoseNetworkTheAddressIs(String vip, String card) {
+    void choosesInterfaceBySubnetOrDefaultRoute(String vip, String expectedInterface) {
         assertThat(InitDefaults.card(IpAddress.parse(vip), HOST).map(InterfaceInfo::name))
-                .contains(card);
+                .contains(expectedInterface);
     }
 
     @ParameterizedTest
@@ -77,7 +77,7 @@ class InitConfigFileTest {
         "fd00::70, fd00::70/64",
         "203.0.113.7/32, 203.0.113.7/32"
     })
-    void thePrefixIsFoundWhereItIsNotSaid(String text, String vip) {
+    void infersMissingPrefixLength(String text, String vip) {
         assertThat(InitDefaults.vip(text, HOST)).isEqualTo(VipAddress.parse(vip));
     }
 
@@ -90,22 +90,22 @@ class InitConfigFileTest {
             10.0.0        | is not an IPv4 or IPv6 address
             10.0.0.7/99   | prefix length 99
             """)
-    void anAddressThatCanBeNoVirtualOneIsRefused(String text, String why) {
+    void rejectsInvalidVirtualAddress(String text, String expectedMessage) {
         assertThatThrownBy(() -> InitDefaults.vip(text, HOST))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining(why);
+                .hasMessageContaining(expectedMessage);
     }
 
     @Test
-    void theVirtualRouterIdIsOneThatNobodyUses() {
+    void choosesUnusedRouterId() {
         assertThat(InitDefaults.virtualRouterId(List.of())).isEqualTo(51);
-        assertThat(InitDefaults.virtualRouterId(List.of(router(51), router(52), router(7))))
+        assertThat(InitDefaults.virtualRouterId(List.of(advertWithId(51), advertWithId(52), advertWithId(7))))
                 .isEqualTo(53);
-        List<ObservedAdvert> all = IntStream.rangeClosed(1, 255)
+        List<ObservedAdvert> allIdsExcept3 = IntStream.rangeClosed(1, 255)
                 .filter(id -> id != 3)
-                .mapToObj(InitConfigFileTest::router)
+                .mapToObj(InitConfigFileTest::advertWithId)
                 .toList();
-        assertThat(InitDefaults.virtualRouterId(all)).isEqualTo(3);
+        assertThat(InitDefaults.virtualRouterId(allIdsExcept3)).isEqualTo(3);
     }
 
     @ParameterizedTest
@@ -115,7 +115,7 @@ class InitConfigFileTest {
             a=200,b,c     | a=200 b=190 c=180
             b,a=50,c      | b=100 a=50 c=40
             """)
-    void prioritiesDiffer(String nodes, String expected) {
+    void assignsDescendingPriorities(String nodes, String expected) {
         Map<String, Integer> priorities = InitDefaults.priorities(List.of(nodes.split(",")));
         assertThat(priorities.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(" ")))
                 .isEqualTo(expected);
@@ -123,7 +123,7 @@ class InitConfigFileTest {
 
     @ParameterizedTest
     @ValueSource(ints = {10, 11, 60, 254})
-    void alsoThoseOfManyNodes(int count) {
+    void assignsDistinctPrioritiesToManyNodes(int count) {
         List<String> nodes = IntStream.range(0, count).mapToObj(i -> "n" + i).toList();
         assertThat(InitDefaults.priorities(nodes).values())
                 .hasSize(count)
@@ -140,24 +140,24 @@ class InitConfigFileTest {
             a=5,b      | no priority is left for b
             =5         | is not NAME
             """)
-    void wrongNodesAreRefused(String nodes, String why) {
+    void rejectsInvalidNodeList(String nodes, String expectedMessage) {
         assertThatThrownBy(() -> InitDefaults.priorities(List.of(nodes.split(","))))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining(why);
+                .hasMessageContaining(expectedMessage);
     }
 
-    private HoldfastConfig load(InitConfigFile first) throws Exception {
-        Path file = Files.writeString(folder.resolve("holdfast.conf"), first.text());
+    private HoldfastConfig load(InitConfigFile configFile) throws Exception {
+        Path file = Files.writeString(folder.resolve("holdfast.conf"), configFile.text());
         return ConfigLoader.loadForCheck(file).config();
     }
 
-    private static InitConfigFile first(
+    private static InitConfigFile newClusterFile(
             String vip, List<IpAddress> peers, boolean unicast, Optional<InetAddress> gateway) {
         return new InitConfigFile(
                 List.of(VipAddress.parse(vip)),
                 "eth0.5",
-                false,
-                51,
+                /* wireless= */ false,
+                /* virtualRouterId= */ 51,
                 ObservedAdvert.Settings.USUAL,
                 InitDefaults.priorities(List.of("cube01", "cube02.example.org")),
                 peers,
@@ -165,10 +165,28 @@ class InitConfigFileTest {
                 gateway);
     }
 
+    private static InitConfigFile multicastFile(String vip) {
+        return newClusterFile(vip, List.of(), /* unicast= */ false, Optional.empty());
+    }
+
+    /** Returns the file of a host that joins virtual router 7 with priority 89, by unicast if there are peers. */
+    private static InitConfigFile joiningFile(String vip, ObservedAdvert.Settings settings, IpAddress... peers) {
+        return new InitConfigFile(
+                List.of(VipAddress.parse(vip)),
+                "eth0",
+                /* wireless= */ false,
+                /* virtualRouterId= */ 7,
+                settings,
+                Map.of("cube02", 89),
+                List.of(peers),
+                /* unicast= */ peers.length > 0,
+                /* gateway= */ Optional.empty());
+    }
+
     @Test
-    void theFileIsAGoodOne() throws Exception {
+    void rendersLoadableConfiguration() throws Exception {
         HoldfastConfig config =
-                load(first("10.0.0.70/22", List.of(), false, Optional.of(InetAddress.ofLiteral("10.0.0.1"))));
+                load(newClusterFile("10.0.0.70/22", List.of(), false, Optional.of(InetAddress.ofLiteral("10.0.0.1"))));
         InstanceSpec spec = config.vrrp().specs().getFirst();
         assertThat(spec.interfaceName()).isEqualTo("eth0.5");
         assertThat(spec.virtualRouterId()).isEqualTo(51);
@@ -179,28 +197,28 @@ class InitConfigFileTest {
     }
 
     @Test
-    void dockerAndASwarmThatComeLaterNeedNoEdit() throws Exception {
-        HoldfastConfig config = load(first("fd00::70/64", List.of(), false, Optional.empty()));
+    void enablesAutomaticSwarmTracking() throws Exception {
+        HoldfastConfig config = load(multicastFile("fd00::70/64"));
         assertThat(config.vrrp().specs().getFirst().addresses()).containsExactly(VipAddress.parse("fd00::70/64"));
         assertThat(config.swarm().enabled()).isTrue();
         assertThat(config.vrrp().instances().getFirst().track().swarm()).contains(SwarmTracking.AUTO);
     }
 
     @Test
-    void aReturningHostDoesNotPreempt() throws Exception {
-        InitConfigFile alone = first("10.0.0.70/24", List.of(), false, Optional.empty());
-        assertThat(load(alone).vrrp().specs().getFirst().preempt()).isFalse();
+    void disablesPreemption() throws Exception {
+        InitConfigFile configFile = multicastFile("10.0.0.70/24");
+        assertThat(load(configFile).vrrp().specs().getFirst().preempt()).isFalse();
     }
 
     @Test
-    void andTheOneForUnicast() throws Exception {
+    void commentsOutPeersUnlessUnicastIsRequested() throws Exception {
         List<IpAddress> peers = List.of(IpAddress.parse("10.0.0.60"), IpAddress.parse("10.0.0.61"));
-        HoldfastConfig config = load(first("10.0.0.70/24", peers, true, Optional.empty()));
+        HoldfastConfig config = load(newClusterFile("10.0.0.70/24", peers, true, Optional.empty()));
         assertThat(config.vrrp().specs().getFirst().transport()).isInstanceOf(Transport.Unicast.class);
 
-        InitConfigFile known = first("10.0.0.70/24", peers, false, Optional.empty());
-        assertThat(known.text()).contains("#unicast.peers = [\"10.0.0.60\", \"10.0.0.61\"]");
-        assertThat(load(known).vrrp().specs().getFirst().transport()).isInstanceOf(Transport.Multicast.class);
+        InitConfigFile multicast = newClusterFile("10.0.0.70/24", peers, false, Optional.empty());
+        assertThat(multicast.text()).contains("#unicast.peers = [\"10.0.0.60\", \"10.0.0.61\"]");
+        assertThat(load(multicast).vrrp().specs().getFirst().transport()).isInstanceOf(Transport.Multicast.class);
     }
 
     @ParameterizedTest
@@ -210,54 +228,43 @@ class InitConfigFileTest {
             10.0.0.70/22 | 3 | 100  | ''
             fd00::70/64  | 3 | 250  | ''
             """)
-    void whoJoinsHasTheSettingsOfTheOthers(String vip, int version, int millis, String password) throws Exception {
+    void copiesSettingsFromExistingMaster(String vip, int version, int millis, String password) throws Exception {
         Authentication authentication =
                 password.isEmpty() ? new Authentication.None() : new Authentication.Pass(password);
         ObservedAdvert.Settings settings =
                 new ObservedAdvert.Settings(version, Duration.ofMillis(millis), Optional.of(authentication), false);
-        InitConfigFile joins = new InitConfigFile(
-                List.of(VipAddress.parse(vip)),
-                "eth0",
-                false,
-                7,
-                settings,
-                Map.of("cube02", 89),
-                List.of(),
-                false,
-                Optional.empty());
+        InitConfigFile configFile = joiningFile(vip, settings);
 
-        InstanceSpec spec = load(joins).vrrp().specs().getFirst();
+        InstanceSpec spec = load(configFile).vrrp().specs().getFirst();
 
         assertThat(spec.version().number()).isEqualTo(version);
         assertThat(spec.advertInterval()).isEqualTo(settings.interval());
         assertThat(spec.authentication()).isEqualTo(authentication);
         assertThat(spec.virtualRouterId()).isEqualTo(7);
-        // Whatever this host is called.
+        // A single priority applies regardless of the host name.
         assertThat(spec.priority()).isEqualTo(89);
     }
 
-    /** keepalived sends unicast over IPv6 like this. */
+    /** keepalived sends IPv6 unicast adverts with a hop limit of 64 instead of 255. */
     @Test
-    void whoJoinsAcceptsTheHopLimitOfTheOthers() throws Exception {
-        InitConfigFile joins = new InitConfigFile(
-                List.of(VipAddress.parse("fd00::70/64")),
-                "eth0",
-                false,
-                7,
-                new ObservedAdvert.Settings(3, Duration.ofSeconds(1), Optional.of(new Authentication.None()), true, 64),
-                Map.of("cube02", 89),
-                List.of(IpAddress.parse("fd00::1"), IpAddress.parse("fd00::2")),
-                true,
-                Optional.empty());
+    void acceptsHopLimitOfExistingMaster() throws Exception {
+        ObservedAdvert.Settings settings = new ObservedAdvert.Settings(
+                3,
+                Duration.ofSeconds(1),
+                Optional.of(new Authentication.None()),
+                /* unicast= */ true,
+                /* hopLimit= */ 64);
+        InitConfigFile configFile =
+                joiningFile("fd00::70/64", settings, IpAddress.parse("fd00::1"), IpAddress.parse("fd00::2"));
 
         Transport.Unicast unicast =
-                (Transport.Unicast) load(joins).vrrp().specs().getFirst().transport();
+                (Transport.Unicast) load(configFile).vrrp().specs().getFirst().transport();
 
         assertThat(unicast.peers()).extracting(Transport.Peer::minHopLimit).containsExactly(64, 64);
     }
 
     @Test
-    void whoJoinsTakesAllAddressesOfTheRouter() {
+    void includesAllAddressesOfExistingMaster() {
         ObservedAdvert master = new ObservedAdvert(
                 IpAddress.parse("10.0.0.9"),
                 51,
@@ -271,15 +278,18 @@ class InitConfigFileTest {
                         VipAddress.parse("203.0.113.7/32"));
     }
 
-    /** What the agent of 10.0.0.9 answers; 10.0.0.61 is off. */
     @ParameterizedTest
     @CsvSource({"100, 10.0.0.61, 89", "100, 10.0.0.62, 88", "255, 10.0.0.60, 245", "12, 10.0.0.65, 1"})
-    void whoJoinsIsBelowTheMasterAndUnlikeTheNextOne(int master, String own, int priority) {
-        InterfaceInfo card = card("eth0", true, "fe80::1/64", own + "/24");
+    void derivesPriorityBelowMasterFromOwnAddress(int masterPriority, String ownAddress, int expectedPriority) {
+        InterfaceInfo nic = nic("eth0", true, "fe80::1/64", ownAddress + "/24");
         assertThat(InitDefaults.priorityBelow(
                         new ObservedAdvert(
-                                IpAddress.parse("10.0.0.9"), 51, master, Set.of(), ObservedAdvert.Settings.USUAL),
-                        card))
-                .isEqualTo(priority);
+                                IpAddress.parse("10.0.0.9"),
+                                51,
+                                masterPriority,
+                                Set.of(),
+                                ObservedAdvert.Settings.USUAL),
+                        nic))
+                .isEqualTo(expectedPriority);
     }
 }

@@ -3,6 +3,7 @@ package dev.holdfast.agent.init;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.config.SharedSettings;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.peer.Member;
@@ -21,33 +22,42 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests the name and settings that {@link JoinPlan} chooses for a host that joins a cluster of two: the
+ * reachable member "a" with priority 200, and the unreachable member "b" with priority 150.
+ */
 class JoinPlanTest {
     private static final MemberList MEMBERS = MemberList.EMPTY
-            .join("a", new Member.Details(List.of("10.0.0.1"), 9652, List.of(7), 200, true))
-            .join("b", new Member.Details(List.of("10.9.0.2", "10.0.0.2"), 9652, List.of(7), 150, true));
+            .join("a", memberDetails(200, "10.0.0.1"))
+            .join("b", memberDetails(150, "10.9.0.2", "10.0.0.2"));
 
-    private static JoinPlan plan(String address) {
-        InterfaceInfo card = new InterfaceInfo(2, "enp1s0", true, true, List.of(VipAddress.parse(address + "/24")));
+    private static Member.Details memberDetails(int priority, String... addresses) {
+        List<Integer> routerIds = List.of(7);
+        return new Member.Details(List.of(addresses), PeersConfig.PORT, routerIds, priority, true);
+    }
+
+    private static JoinPlan planForHostAt(String address) {
+        InterfaceInfo nic = new InterfaceInfo(2, "enp1s0", true, true, List.of(VipAddress.parse(address + "/24")));
         return new JoinPlan(
-                MEMBERS, List.of("a"), new HostSurvey("x", List.of(card), Optional.empty(), List.of(), List.of()));
+                MEMBERS, List.of("a"), new HostSurvey("x", List.of(nic), Optional.empty(), List.of(), List.of()));
     }
 
     @ParameterizedTest
     @CsvSource({
-        "10.0.0.3, c, false, c",
+        "10.0.0.3, c, false, c", // the name is free
         "10.0.0.3, a, false, a-2",
         "10.0.0.3, b, false, b-2",
-        "10.0.0.3, b, true, b",
-        "10.9.0.2, b, false, b"
+        "10.0.0.3, b, true, b", // replaces the unreachable member
+        "10.9.0.2, b, false, b" // b itself joins again
     })
-    void anotherHostsNameIsTakenOnlyOnRequest(String address, String wanted, boolean exact, String name)
-            throws Exception {
-        assertThat(plan(address).name(wanted, exact)).isEqualTo(name);
+    void addsSuffixToTakenNameUnlessChosenExplicitly(
+            String address, String requestedName, boolean explicit, String expectedName) throws Exception {
+        assertThat(planForHostAt(address).name(requestedName, explicit)).isEqualTo(expectedName);
     }
 
     @ParameterizedTest
     @CsvSource({"c.lan, 120", "d, 110"})
-    void sharedSettingsAreCopiedAndThoseOfOneHostAreNot(String name, int priority, @TempDir Path folder)
+    void copiesSharedSettingsAndReplacesHostSpecificOnes(String name, int priority, @TempDir Path folder)
             throws Exception {
         Files.writeString(folder.resolve("more.conf"), "holdfast.swarm.heal.policy = observe");
         Path file = Files.writeString(folder.resolve("holdfast.conf"), """
@@ -64,15 +74,15 @@ class JoinPlanTest {
                   }
                 }
                 """);
-        String sent = SharedSettings.read(file).text();
-        assertThat(sent).doesNotContain("/only/on", "node", "10.0.0.1");
+        String sharedText = SharedSettings.read(file).text();
+        assertThat(sharedText).doesNotContain("/only/on", "node", "10.0.0.1");
 
-        HoldfastConfig own = plan("10.0.0.3")
-                .settings(SharedSettings.parse(sent), name, Optional.empty(), Optional.empty())
+        HoldfastConfig adapted = planForHostAt("10.0.0.3")
+                .settings(SharedSettings.parse(sharedText), name, Optional.empty(), Optional.empty())
                 .load();
-        InstanceSpec spec = own.vrrp().specs().getFirst();
-        assertThat(own.swarm().heal().mode()).isEqualTo(HealMode.OBSERVE);
-        assertThat(own.peers().listen().getPort()).isEqualTo(9000);
+        InstanceSpec spec = adapted.vrrp().specs().getFirst();
+        assertThat(adapted.swarm().heal().mode()).isEqualTo(HealMode.OBSERVE);
+        assertThat(adapted.peers().listen().getPort()).isEqualTo(9000);
         assertThat(spec.interfaceName()).isEqualTo("enp1s0");
         assertThat(spec.priority()).isEqualTo(priority);
         assertThat(spec.initialState()).isEqualTo(VrrpState.BACKUP);

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Writes the tables of the reference. */
+/** Formats Markdown tables and inline code for the generated pages that {@link ReferenceTest} checks. */
 public final class Markdown {
     private Markdown() {}
 
-    public static String table(List<String> head, Stream<List<String>> rows) {
-        return row(head)
-                + row(Collections.nCopies(head.size(), "---"))
+    public static String table(List<String> header, Stream<List<String>> rows) {
+        return row(header)
+                + row(Collections.nCopies(header.size(), "---"))
                 + rows.map(Markdown::row).collect(Collectors.joining());
     }
 

@@ -32,24 +32,28 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The parts of the reference between marks come from the code. {@code ./dev reference} writes them anew. */
+/**
+ * Checks that the generated sections of {@code docs/reference} and of the man page match the code. Each section
+ * lies between the comments "generated: NAME" and "end of generated". {@code ./dev reference} runs this test
+ * with {@code -Dgolden.update=true}, which rewrites the sections instead.
+ */
 class ReferenceTest {
     private static final Path PAGES = Path.of("../docs/reference");
 
     @Test
-    void commands() throws IOException {
+    void documentsAllCommands() throws IOException {
         assertPage("commands.md", "commands", CommandReference.markdown());
-        assertPart(Path.of("../deploy/man/holdfast.1"), ".\\\" %s\n", "man", CommandReference.man());
+        assertSection(Path.of("../deploy/man/holdfast.1"), ".\\\" %s\n", "man", CommandReference.man());
     }
 
     @Test
-    void metrics() throws IOException {
+    void documentsAllMetrics() throws IOException {
         assertPage("metrics.md", "metrics", MetricReference.table("holdfast_"));
         assertPage("metrics.md", "exporter", MetricReference.table("keepalived_"));
     }
 
     @Test
-    void actions() throws IOException {
+    void documentsAllHealingActions() throws IOException {
         assertPage(
                 "actions.md",
                 "actions",
@@ -59,23 +63,28 @@ class ReferenceTest {
     }
 
     @Test
-    void findingsAndReasons() throws IOException {
+    void documentsAllFindingsAndReasons() throws IOException {
         String page = "findings.md";
-        assertPage(page, "findings", findings(it -> it.scope() != Code.Scope.DOCTOR));
-        assertPage(page, "doctor", findings(it -> it.scope() == Code.Scope.DOCTOR));
-        assertPage(page, "reasons", reasons(Reason.values(), Reason::label, Reason::text));
-        assertPage(page, "init", reasons(InitRefusal.values(), InitRefusal::label, it -> javadoc("agent", it)));
+        assertPage(page, "findings", findingsTable(finding -> finding.scope() != Code.Scope.DOCTOR));
+        assertPage(page, "doctor", findingsTable(finding -> finding.scope() == Code.Scope.DOCTOR));
+        assertPage(page, "reasons", reasonsTable(Reason.values(), Reason::label, Reason::text));
         assertPage(
-                page, "adverts", reasons(RejectReason.values(), RejectReason::label, it -> javadoc("vrrp-core", it)));
-        assertPage(page, "peers", reasons(PeerRefusal.values(), PeerRefusal::label, PeerRefusal::text));
+                page,
+                "init",
+                reasonsTable(InitRefusal.values(), InitRefusal::label, reason -> javadoc("agent", reason)));
+        assertPage(
+                page,
+                "adverts",
+                reasonsTable(RejectReason.values(), RejectReason::label, reason -> javadoc("vrrp-core", reason)));
+        assertPage(page, "peers", reasonsTable(PeerRefusal.values(), PeerRefusal::label, PeerRefusal::text));
     }
 
     @Test
-    void keywordsOfKeepalived() throws IOException {
+    void documentsAllKeepalivedKeywords() throws IOException {
         assertPage(
                 "keepalived.md",
                 "keywords",
-                Stream.of(Block.values()).map(ReferenceTest::keywords).collect(Collectors.joining("\n")));
+                Stream.of(Block.values()).map(ReferenceTest::keywordsSection).collect(Collectors.joining("\n")));
     }
 
     private static List<String> actionRow(Action action) {
@@ -89,47 +98,44 @@ class ReferenceTest {
                 action.step() == Action.Step.FINISHES ? "yes" : "no");
     }
 
-    private static String findings(Predicate<Code> wanted) {
+    private static String findingsTable(Predicate<Code> filter) {
         return table(
                 List.of("finding", "severity", "meaning"),
                 Stream.of(Code.values())
-                        .filter(wanted)
+                        .filter(filter)
                         .sorted(Comparator.comparing(Code::label))
-                        .map(it -> List.of(code(it.label()), it.severity().label(), javadoc("swarm-core", it))));
+                        .map(finding -> List.of(
+                                code(finding.label()), finding.severity().label(), javadoc("swarm-core", finding))));
     }
 
-    private static <T> String reasons(T[] all, Function<T, String> label, Function<T, String> meaning) {
+    private static <T> String reasonsTable(T[] reasons, Function<T, String> label, Function<T, String> meaning) {
         return table(
                 List.of("reason", "meaning"),
-                Stream.of(all)
+                Stream.of(reasons)
                         .sorted(Comparator.comparing(label))
-                        .map(it -> List.of(code(label.apply(it)), meaning.apply(it))));
+                        .map(reason -> List.of(code(label.apply(reason)), meaning.apply(reason))));
     }
 
-    /** Keywords that share a fate share a row. */
-    private static String keywords(Block block) {
-        Map<List<String>, String> names = new LinkedHashMap<>();
-        Keywords.all().stream()
-                .filter(keyword -> keyword.block() == block)
-                .forEach(keyword -> names.merge(
-                        List.of(
-                                keyword.outcome()
-                                        .name()
-                                        .toLowerCase(Locale.ROOT)
-                                        .replace('_', ' '),
-                                keyword.note()),
-                        code(keyword.name()),
-                        (a, b) -> a + " " + b));
-        return "### " + (block == Block.TOP ? "Outside of blocks" : "In " + code(block.title())) + "\n\n"
-                + table(
-                        List.of("keyword", "is", "what becomes of it, or why not"),
-                        names.entrySet().stream()
-                                .map(row -> List.of(
-                                        row.getValue(),
-                                        row.getKey().getFirst(),
-                                        row.getKey().getLast())));
+    /** Renders the keywords of one keepalived.conf block. Keywords with the same outcome and note share a row. */
+    private static String keywordsSection(Block block) {
+        record Handling(String outcome, String note) {}
+        Map<Handling, String> namesByHandling = new LinkedHashMap<>();
+        for (var keyword : Keywords.all()) {
+            if (keyword.block() == block) {
+                String outcome =
+                        keyword.outcome().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+                namesByHandling.merge(
+                        new Handling(outcome, keyword.note()), code(keyword.name()), (a, b) -> a + " " + b);
+            }
+        }
+        String heading = block == Block.TOP ? "Outside of blocks" : "In " + code(block.title());
+        Stream<List<String>> rows = namesByHandling.entrySet().stream()
+                .map(row -> List.of(
+                        row.getValue(), row.getKey().outcome(), row.getKey().note()));
+        return "### " + heading + "\n\n" + table(List.of("keyword", "is", "what becomes of it, or why not"), rows);
     }
 
+    /** Extracts an enum constant's Javadoc from its source file in the given Maven module, as one line of Markdown. */
     private static String javadoc(String module, Enum<?> constant) {
         String file = constant.getDeclaringClass().getNestHost().getName().replace('.', '/') + ".java";
         Matcher comment = Pattern.compile("/\\*\\*((?:[^*]++|\\*(?!/))*+)\\*/\\s*" + constant.name() + "\\b")
@@ -143,23 +149,24 @@ class ReferenceTest {
                 .strip();
     }
 
-    private static void assertPage(String page, String name, String wanted) throws IOException {
-        assertPart(PAGES.resolve(page), "<!-- %s -->\n", name, "\n" + wanted + "\n");
+    private static void assertPage(String page, String name, String expected) throws IOException {
+        assertSection(PAGES.resolve(page), "<!-- %s -->\n", name, "\n" + expected + "\n");
     }
 
-    private static void assertPart(Path file, String comment, String name, String wanted) throws IOException {
+    private static void assertSection(Path file, String commentFormat, String name, String expected)
+            throws IOException {
         String text = Files.readString(file);
-        String opening = comment.formatted("generated: " + name);
-        String closing = comment.formatted("end of generated");
+        String opening = commentFormat.formatted("generated: " + name);
+        String closing = commentFormat.formatted("end of generated");
         assertThat(text).containsSubsequence(opening, closing);
         int begin = text.indexOf(opening) + opening.length();
         int end = text.indexOf(closing, begin);
         if (Boolean.getBoolean("golden.update")) {
-            Files.writeString(file, text.substring(0, begin) + wanted + text.substring(end));
+            Files.writeString(file, text.substring(0, begin) + expected + text.substring(end));
         } else {
             assertThat(text.substring(begin, end))
                     .as("%s is stale; run ./dev reference", file)
-                    .isEqualTo(wanted);
+                    .isEqualTo(expected);
         }
     }
 }

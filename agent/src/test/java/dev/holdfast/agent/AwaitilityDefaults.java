@@ -6,10 +6,10 @@ import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
 
 /**
- * Gives every condition that a test of this module waits for a minute, if the test says nothing else: the deadline is for what
- * never comes, and not for a busy machine. JUnit finds this class by the file in META-INF/services.
+ * Raises Awaitility's default timeout to one minute for all tests of this module, so that they do not fail on a
+ * slow or busy machine. JUnit loads this listener through {@code META-INF/services}.
  */
-public final class Patience implements LauncherSessionListener {
+public final class AwaitilityDefaults implements LauncherSessionListener {
     @Override
     public void launcherSessionOpened(LauncherSession session) {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(1));
