@@ -18,41 +18,47 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when this host sends a summary to one receiver: when the open problems differ from what the receiver was last told, and
- * have settled. Every host runs it, so that any can take over, but only the elected one sends. Nothing is queued, so a retry sends
- * the summary of its own time. Pure.
+ * Decides when this host sends a message to one alert receiver. As in Prometheus Alertmanager, a message
+ * describes the current state, and is sent when the open problems have settled and differ from the last message.
+ *
+ * <p>Every host runs this policy so that any host can take over, but only one of them sends. Nothing is queued:
+ * a retry sends the state at the time of the retry. This class does no I/O; {@link Notifier} delivers the
+ * messages.
  */
 final class AlertPolicy {
     /** Problems that fire within this time share a message. */
     private static final Duration GROUP_WAIT = Duration.ofSeconds(4);
 
     /** How long hosts need to reconnect and exchange their receipts once the network is back. */
-    private static final Duration RECONNECT = Duration.ofSeconds(14);
+    private static final Duration RECONNECT_TIME = Duration.ofSeconds(14);
 
-    /** Grace period after a start, in which hosts that boot are not missed yet and open problems are found again. */
+    /** Grace period after a start, in which other hosts may still be booting and open problems are detected again. */
     private static final Duration START_GRACE = Duration.ofSeconds(44);
 
-    private static final Duration RETRY = Duration.ofSeconds(29);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(29);
 
     /** While delivery fails on all hosts, they take turns of this length. */
-    private static final Duration TURN = Duration.ofMinutes(1);
+    private static final Duration TURN_LENGTH = Duration.ofMinutes(1);
 
-    /** Problems that come and go delay a message for this long at most. */
-    private static final Duration MAX_SETTLING = Duration.ofMinutes(5);
+    /** The longest time for which flapping problems can delay a message. */
+    private static final Duration MAX_SETTLE_TIME = Duration.ofMinutes(5);
 
     private final String receiver;
     private final Moment started;
     private final OpenProblems problems = new OpenProblems();
-    private final Set<String> heard = new HashSet<>();
-    private List<String> lost = List.of();
-    private boolean minority;
+    private final Set<String> hostsSeenSinceStart = new HashSet<>();
+    private List<String> lostHosts = List.of();
+    private boolean inMinority;
     private Moment quietUntil;
     private Moment settledAfter;
-    private @Nullable Moment newsSince;
+    private @Nullable Moment urgentSince;
     private @Nullable Moment changedSince;
 
-    /** What this host has sent and still sees. It is not repeated when a host with another view has spoken since. */
-    private @Nullable Set<Integer> sent;
+    /**
+     * The ids of the problems in this host's last message, for as long as they are unchanged. They are not sent
+     * again merely because a host with a different view has sent a message since.
+     */
+    private @Nullable Set<Integer> lastSentIds;
 
     /** A message, and the receipt to record once it is delivered. */
     record Draft(Message message, Receipt receipt) {}
@@ -60,86 +66,88 @@ final class AlertPolicy {
     AlertPolicy(String receiver, Moment now) {
         this.receiver = receiver;
         this.started = now;
-        this.quietUntil = now.plus(RECONNECT);
+        this.quietUntil = now.plus(RECONNECT_TIME);
         this.settledAfter = now.plus(START_GRACE);
     }
 
-    /** Takes the latest state, and returns the message that this host should send now. */
+    /** Updates the policy with the latest state, and returns the message that this host should send now, if any. */
     Optional<Draft> next(ClusterState cluster, AlertHistory history, Moment now) {
         trackHosts(cluster, now);
         problems.update(cluster, history, now);
         List<Finding> firing = problems.firing();
-        Set<Integer> ids = ids(firing);
-        if (!ids.equals(sent) || wasReportedDown(cluster, history)) {
-            sent = null;
+        Set<Integer> firingIds = ids(firing);
+        if (!firingIds.equals(lastSentIds) || wasReportedDown(cluster, history)) {
+            lastSentIds = null;
         }
-        Set<Integer> told = sent == null ? history.last().problems() : sent;
-        List<Finding> present = firing.stream().filter(problems::isOpen).toList();
+        Set<Integer> notifiedIds = lastSentIds == null ? history.last().problems() : lastSentIds;
+        List<Finding> open = firing.stream().filter(problems::isOpen).toList();
         // A notice or a new error is sent promptly. Any other change waits until the state has settled.
-        boolean news = !history.notices().isEmpty()
-                || !told.containsAll(
-                        ids(present.stream().filter(OpenProblems::isError).toList()));
-        boolean changed = !ids.equals(told) || (history.unreportedOutage() && lost.isEmpty());
-        newsSince = news ? Objects.requireNonNullElse(newsSince, now) : null;
+        List<Finding> openErrors = open.stream().filter(OpenProblems::isError).toList();
+        boolean urgent = !history.notices().isEmpty() || !notifiedIds.containsAll(ids(openErrors));
+        boolean changed = !firingIds.equals(notifiedIds) || (history.unreportedOutage() && lostHosts.isEmpty());
+        urgentSince = urgent ? Objects.requireNonNullElse(urgentSince, now) : null;
         changedSince = changed ? Objects.requireNonNullElse(changedSince, now) : null;
 
-        boolean settled = problems.isSettled()
-                && !now.isBefore(settledAfter)
-                && !(history.recovering() && firing.stream().anyMatch(OpenProblems::isError));
-        boolean due = hasLasted(newsSince, GROUP_WAIT, now)
-                || hasLasted(changedSince, settled ? GROUP_WAIT : MAX_SETTLING, now);
-        boolean booting = started.isWithin(START_GRACE, now) && !heard.containsAll(lost);
-        if (!due || booting || now.isBefore(quietUntil) || !isSender(cluster, history)) {
+        boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(OpenProblems::isError);
+        boolean settled = problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
+        boolean due = hasLasted(urgentSince, GROUP_WAIT, now)
+                || hasLasted(changedSince, settled ? GROUP_WAIT : MAX_SETTLE_TIME, now);
+        boolean peersMayBeBooting = started.isWithin(START_GRACE, now) && !hostsSeenSinceStart.containsAll(lostHosts);
+        if (!due || peersMayBeBooting || now.isBefore(quietUntil) || !isSender(cluster, history)) {
             return Optional.empty();
         }
 
         Set<Integer> notices = history.notices().stream()
                 .map(notice -> Receipt.id(notice.key()))
                 .collect(Collectors.toSet());
-        // A bare notice resolves nothing, so the end of an incident still gets its own message.
-        Receipt receipt = news && told.containsAll(ids(present))
-                ? new Receipt(told, notices, history.last().urgent())
-                : new Receipt(ids(present), notices, present.stream().anyMatch(OpenProblems::isError));
-        List<Finding> listed = present.stream().filter(problems::isReported).toList();
+        // A message with only notices resolves nothing, so the end of an incident still gets its own message.
+        boolean onlyNotices = urgent && notifiedIds.containsAll(ids(open));
+        Receipt receipt = onlyNotices
+                ? new Receipt(notifiedIds, notices, history.last().urgent())
+                : new Receipt(ids(open), notices, !openErrors.isEmpty());
+        List<Finding> listed = open.stream().filter(problems::isReported).toList();
         return Optional.of(new Draft(new Summary(cluster, history, listed, now.wall()).message(), receipt));
     }
 
     /**
-     * Returns whether the latest message called this host down, as well as all that it misses. Without the second condition, two hosts
-     * that miss each other would correct each other for ever.
+     * Returns whether the latest message reported as down both this host and every host that this host cannot reach.
+     * Without the second condition, two hosts that cannot reach each other would correct each other forever.
      */
     private boolean wasReportedDown(ClusterState cluster, AlertHistory history) {
-        return Stream.concat(Stream.of(cluster.self()), lost.stream())
+        return Stream.concat(Stream.of(cluster.self()), lostHosts.stream())
                 .allMatch(host -> history.last().problems().contains(OpenProblems.id(Code.HOST_SILENT, host)));
     }
 
     private void trackHosts(ClusterState cluster, Moment now) {
         List<String> lostNow = cluster.lostHosts();
-        if (minority && !lostNow.containsAll(lost)) {
-            // This host may have been the one that was away, so what it saw meanwhile counts for nothing.
+        if (inMinority && !lostNow.containsAll(lostHosts)) {
+            // A host is back. This host may have been the isolated one, so discard what it observed meanwhile.
             problems.clear();
-            quietUntil = now.plus(RECONNECT);
+            quietUntil = now.plus(RECONNECT_TIME);
             settledAfter = now.plus(OpenProblems.RESOLVE);
         }
-        lost = lostNow;
-        minority = cluster.isMinority();
-        cluster.answering().forEach(host -> heard.add(host.node()));
+        lostHosts = lostNow;
+        inMinority = cluster.isMinority();
+        cluster.answering().forEach(host -> hostsSeenSinceStart.add(host.node()));
     }
 
-    /** The sender is the first host by name that has this receiver and has not failed to reach it. */
+    /**
+     * Returns whether this host is the sender: the first host by name that has this receiver and no delivery
+     * failure.
+     */
     private boolean isSender(ClusterState cluster, AlertHistory history) {
-        List<HostReport> able = cluster.answering().stream()
+        List<HostReport> candidates = cluster.answering().stream()
                 .filter(host -> statusOf(host).receivers().contains(receiver))
                 .toList();
-        if (able.isEmpty()) {
+        if (candidates.isEmpty()) {
             return false;
         }
-        return able.stream()
+        int turn = Math.floorMod(history.clockMillis() / TURN_LENGTH.toMillis(), candidates.size());
+        HostReport sender = candidates.stream()
                 .filter(host -> !statusOf(host).failing().containsKey(receiver))
                 .findFirst()
-                .orElseGet(() -> able.get(Math.floorMod(history.clockMillis() / TURN.toMillis(), able.size())))
-                .node()
-                .equals(cluster.self());
+                .orElse(candidates.get(turn));
+        return sender.node().equals(cluster.self());
     }
 
     private static AlertStatus statusOf(HostReport host) {
@@ -154,26 +162,27 @@ final class AlertPolicy {
         return since != null && !since.isWithin(time, now);
     }
 
-    /** Returns whether the receiver knows the current state, and that state is not about to change. */
+    /** Returns whether the current state has been sent and is not about to change. */
     boolean isIdle() {
-        return newsSince == null && changedSince == null && problems.isSettled();
+        return urgentSince == null && changedSince == null && problems.isSettled();
     }
 
     /**
-     * Returns whether the caller must check that the receiver is reachable, and report a failure. A host that was cut off reaches its
-     * receiver again sooner than its peers, and would otherwise announce their loss just after the repair.
+     * Returns whether the caller must probe the receiver, and call {@link #onFailure} if it is unreachable. After a
+     * partition, a host reaches the receiver sooner than its peers. Without the retry delay it would then report the
+     * peers as lost.
      */
     boolean needsProbe() {
-        return minority && !isIdle();
+        return inMinority && !isIdle();
     }
 
     void onDelivered(Draft draft) {
-        sent = draft.receipt().problems();
-        newsSince = null;
+        lastSentIds = draft.receipt().problems();
+        urgentSince = null;
         changedSince = null;
     }
 
     void onFailure(Moment now) {
-        quietUntil = now.plus(RETRY);
+        quietUntil = now.plus(RETRY_DELAY);
     }
 }

@@ -16,15 +16,20 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends messages to the receivers of this host. One that fails holds up neither the agent nor the other. */
+/**
+ * The entry point for alerting: sends messages about the cluster's problems to the configured receivers, a
+ * webhook and a command. Each receiver has its own {@link Notifier}, so a failing receiver delays neither the
+ * agent nor the other receiver.
+ */
 public final class Alerts {
     private static final Logger LOG = LoggerFactory.getLogger(Alerts.class);
 
     /**
-     * The result of a test for one receiver.
+     * The result of sending a test message to one receiver.
      *
-     * @param failure empty if the message was taken
-     * @param output what a command complained of
+     * @param receiver the receiver's configuration key, such as {@code alerts.url}
+     * @param failure why the delivery failed; empty if it succeeded
+     * @param output the error output of a failed command
      */
     public record Trial(String receiver, String failure, List<String> output) {}
 
@@ -46,7 +51,7 @@ public final class Alerts {
     }
 
     /**
-     * Takes the cluster's latest status, every few seconds. Never blocks.
+     * Submits the cluster's latest status. Must be called every few seconds, and never blocks.
      *
      * @param linkDown whether all interfaces that VRRP uses on this host are down
      */
@@ -56,12 +61,15 @@ public final class Alerts {
         program.update(cluster);
     }
 
-    /** Returns whether no message is in preparation, so that an older status will do. */
+    /** Returns whether no message is pending, in which case the caller may poll the cluster less often. */
     public boolean isIdle() {
         return webhook.isIdle() && program.isIdle();
     }
 
-    /** Makes one attempt, in the background, to tell a URL that it has been replaced. Only one host should call this. */
+    /**
+     * Notifies a webhook that it has been replaced, with one attempt in the background. Only one host should call
+     * this.
+     */
     public void tellFormerReceiver(AlertsConfig.Webhook former, String host, String text) {
         Message message = new Message(
                 Message.Kind.NOTICE,
@@ -74,14 +82,14 @@ public final class Alerts {
         Thread.ofVirtual().name("alerts-former").start(() -> {
             try {
                 webhook.deliver(former, message)
-                        .ifPresent(why -> LOG.warn("The former alert URL was not told of the change: {}", why));
+                        .ifPresent(failure -> LOG.warn("The former alert URL was not told of the change: {}", failure));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         });
     }
 
-    /** Tries each receiver once, and waits for it. */
+    /** Sends a test message to each receiver, and waits for the results. */
     public Trials test(String host) throws InterruptedException {
         Message message = new Message(
                 Message.Kind.TEST,
@@ -93,11 +101,11 @@ public final class Alerts {
                 host);
         List<Trial> trials = new ArrayList<>();
         for (Notifier notifier : List.of(webhook, program)) {
-            AlertsConfig.Receiver receiver = notifier.receiver().orElse(null);
-            if (receiver != null) {
-                Optional<Failure> failure = notifier.deliver(receiver, message);
+            Optional<? extends AlertsConfig.Receiver> receiver = notifier.receiver();
+            if (receiver.isPresent()) {
+                Optional<Failure> failure = notifier.deliver(receiver.get(), message);
                 trials.add(new Trial(
-                        receiver.toString(),
+                        receiver.get().toString(),
                         failure.map(Failure::toString).orElse(""),
                         failure.map(Failure::output).orElse(List.of())));
             }
@@ -105,17 +113,17 @@ public final class Alerts {
         return new Trials(trials);
     }
 
-    /** {@return the sum over the receivers} */
+    /** Returns the combined delivery statistics of both receivers. */
     public AlertStatus status() {
-        AlertStatus one = webhook.status();
-        AlertStatus other = program.status();
-        Map<String, String> failing = new TreeMap<>(one.failing());
-        failing.putAll(other.failing());
+        AlertStatus webhookStatus = webhook.status();
+        AlertStatus programStatus = program.status();
+        Map<String, String> failing = new TreeMap<>(webhookStatus.failing());
+        failing.putAll(programStatus.failing());
         return new AlertStatus(
-                Stream.concat(one.receivers().stream(), other.receivers().stream())
+                Stream.concat(webhookStatus.receivers().stream(), programStatus.receivers().stream())
                         .toList(),
-                one.delivered() + other.delivered(),
-                one.failed() + other.failed(),
+                webhookStatus.delivered() + programStatus.delivered(),
+                webhookStatus.failed() + programStatus.failed(),
                 failing);
     }
 }

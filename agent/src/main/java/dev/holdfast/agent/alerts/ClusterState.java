@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The cluster as one host sees it, in the terms that messages need.
+ * This host's view of the cluster, with the queries that {@link AlertPolicy} and {@link Summary} need in order
+ * to time and to word an alert.
  *
  * @param linkDown whether all interfaces that VRRP uses on this host are down
  */
@@ -23,16 +24,16 @@ record ClusterState(ClusterReport report, boolean linkDown) {
         return report.agents().getFirst().name();
     }
 
-    /** Returns the hosts that should answer and don't. */
+    /** Returns the sorted names of the cluster members that unexpectedly do not respond. */
     List<String> lostHosts() {
         return report.findings()
-                .filter(found -> found.code() == Code.HOST_SILENT)
+                .filter(finding -> finding.code() == Code.HOST_SILENT)
                 .map(Finding::subject)
                 .sorted()
                 .toList();
     }
 
-    /** Returns the reports of the hosts that answer, including this one. */
+    /** Returns the reports of the responding hosts, including this host, sorted by name. */
     List<HostReport> answering() {
         return report.agents().stream()
                 .flatMap(agent -> Stream.ofNullable(agent.status()))
@@ -45,19 +46,23 @@ record ClusterState(ClusterReport report, boolean linkDown) {
         return lostHosts().size() >= answering().size();
     }
 
-    /** Returns whether this host has evidence that it is the one that has left the network. */
+    /**
+     * Returns whether this host has evidence that it is itself disconnected: it is in the minority, and its link is
+     * down or no witness (a reference host such as the gateway) responds.
+     */
     boolean isCutOff() {
         List<SwarmReport.Asked> witnesses =
                 swarms().flatMap(swarm -> swarm.witnesses().stream()).toList();
-        return isMinority()
-                && (linkDown || (!witnesses.isEmpty() && witnesses.stream().noneMatch(SwarmReport.Asked::answers)));
+        boolean witnessesUnreachable =
+                !witnesses.isEmpty() && witnesses.stream().noneMatch(SwarmReport.Asked::answers);
+        return isMinority() && (linkDown || witnessesUnreachable);
     }
 
     Stream<SwarmReport> swarms() {
         return report.agents().stream().flatMap(agent -> agent.swarm().stream());
     }
 
-    /** Returns the view of the MASTER while the Swarm has no leader, because that host decides whether to heal. */
+    /** Returns the report of the VRRP MASTER, which decides whether to heal. Empty unless the Swarm has no leader. */
     Optional<SwarmReport> healer() {
         if (swarms().anyMatch(swarm -> swarm.state() == SwarmState.HAS_LEADER)) {
             return Optional.empty();
@@ -66,7 +71,9 @@ record ClusterState(ClusterReport report, boolean linkDown) {
                 .findFirst();
     }
 
-    /** Returns whether a recent force has given the Swarm a leader and a network, while hosts are still lost. */
+    /**
+     * Returns whether a recently forced new cluster has a leader and a working network, while hosts are still lost.
+     */
     boolean isRepaired(AlertHistory history) {
         return history.forced()
                 && !lostHosts().isEmpty()
@@ -75,7 +82,7 @@ record ClusterState(ClusterReport report, boolean linkDown) {
     }
 
     boolean has(Code code) {
-        return report.findings().anyMatch(found -> found.code() == code);
+        return report.findings().anyMatch(finding -> finding.code() == code);
     }
 
     /** Returns whether the Swarm has no leader, and Holdfast is not about to change that. */
@@ -86,14 +93,14 @@ record ClusterState(ClusterReport report, boolean linkDown) {
     /** Returns whether the lost hosts cost the Swarm its quorum. Docker itself takes up to 45 s to notice that. */
     boolean lacksQuorum() {
         List<String> lost = lostHosts();
-        List<ClusterReport.Agent> agents = report.agents().stream()
+        List<ClusterReport.Agent> lostAgents = report.agents().stream()
                 .filter(agent -> lost.contains(agent.name()))
                 .toList();
         return swarms().map(SwarmReport::managers).anyMatch(managers -> {
-            long left = managers.stream()
-                    .filter(manager -> agents.stream().noneMatch(agent -> agent.runs(manager)))
+            long remaining = managers.stream()
+                    .filter(manager -> lostAgents.stream().noneMatch(agent -> agent.runs(manager)))
                     .count();
-            return left > 0 && !new Quorum(managers.size(), (int) left).holds();
+            return remaining > 0 && !new Quorum(managers.size(), (int) remaining).holds();
         });
     }
 }

@@ -36,19 +36,26 @@ import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
-/** One attempt to deliver a message. */
+/**
+ * Delivers an alert message by an HTTP POST to a webhook, or by running a command. Each call makes one attempt
+ * with a timeout; {@link AlertPolicy} schedules the retries.
+ */
 final class Delivery {
-    /** Short, so that a probe which began during a cut does not succeed after it. A slow DNS lookup does not count. */
+    /**
+     * The probe's connect timeout, excluding DNS. Short, so that a probe begun during a partition does not succeed
+     * after it.
+     */
     private static final int PROBE_CONNECT_MILLIS = 3_000;
 
     private Delivery() {}
 
+    /** The request body of a Slack-compatible webhook. */
     record Slack(String text) {}
 
-    /** {@return empty if the receiver has taken the message} */
+    /** Sends the message. Returns the failure, or empty if the receiver accepted the message. */
     static Optional<Failure> attempt(AlertsConfig.Receiver receiver, Message message, Duration timeout)
             throws InterruptedException {
-        return within(timeout, () -> switch (receiver) {
+        return callWithTimeout(timeout, () -> switch (receiver) {
             case Webhook webhook -> post(webhook, message);
             case Program program -> run(program, message, timeout);
         });
@@ -59,18 +66,16 @@ final class Delivery {
         if (!(receiver instanceof Webhook(URI url, var _))) {
             return Optional.empty();
         }
-        return within(timeout, () -> {
+        return callWithTimeout(timeout, () -> {
             try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-                socket.connect(
-                        new InetSocketAddress(
-                                url.getHost(), url.getPort() < 0 ? url.toURL().getDefaultPort() : url.getPort()),
-                        PROBE_CONNECT_MILLIS);
+                int port = url.getPort() < 0 ? url.toURL().getDefaultPort() : url.getPort();
+                socket.connect(new InetSocketAddress(url.getHost(), port), PROBE_CONNECT_MILLIS);
                 return Optional.empty();
             }
         });
     }
 
-    private static Optional<Failure> within(Duration timeout, Callable<Optional<Failure>> call)
+    private static Optional<Failure> callWithTimeout(Duration timeout, Callable<Optional<Failure>> call)
             throws InterruptedException {
         FutureTask<Optional<Failure>> task = new FutureTask<>(call);
         Thread.ofVirtual().name("alert").start(task);
@@ -79,22 +84,21 @@ final class Delivery {
         } catch (TimeoutException e) {
             return Optional.of(new Failure(Reason.TIMEOUT, "no answer within " + Durations.format(timeout)));
         } catch (ExecutionException e) {
-            // Never the exception's own words: they may quote the URL.
-            return Optional.of(
-                    switch (Objects.requireNonNullElse(e.getCause(), e)) {
-                        case UnknownHostException _ ->
-                            new Failure(Reason.UNKNOWN_HOST, "DNS does not find the receiver");
-                        case SSLException _, GeneralSecurityException _ ->
-                            new Failure(
-                                    Reason.TLS,
-                                    "this host does not trust the receiver's certificate, or it speaks no TLS");
-                        default ->
-                            new Failure(Reason.UNREACHABLE, "the receiver can't be reached, or closes the connection");
-                    });
+            return Optional.of(toFailure(Objects.requireNonNullElse(e.getCause(), e)));
         } finally {
-            // This closes the socket of a virtual thread, or kills its command.
+            // Interrupting the virtual thread closes its socket or kills its command.
             task.cancel(true);
         }
+    }
+
+    /** Classifies an exception. Its message is never used, because that may quote the secret URL. */
+    private static Failure toFailure(Throwable cause) {
+        return switch (cause) {
+            case UnknownHostException _ -> new Failure(Reason.UNKNOWN_HOST, "DNS does not find the receiver");
+            case SSLException _, GeneralSecurityException _ ->
+                new Failure(Reason.TLS, "this host does not trust the receiver's certificate, or it speaks no TLS");
+            default -> new Failure(Reason.UNREACHABLE, "the receiver can't be reached, or closes the connection");
+        };
     }
 
     private static Optional<Failure> post(Webhook webhook, Message message)
@@ -117,18 +121,18 @@ final class Delivery {
             }
         };
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
-        // Otherwise the JDK repeats a POST by itself.
+        // Streaming mode keeps the JDK from silently retrying the POST.
         http.setFixedLengthStreamingMode(bytes.length);
         try {
             try (OutputStream out = http.getOutputStream()) {
                 out.write(bytes);
             }
             int status = http.getResponseCode();
-            return status / 100 == 2
-                    ? Optional.empty()
-                    : Optional.of(new Failure(
-                            Reason.HTTP_STATUS,
-                            status < 0 ? "the answer is not HTTP" : "the receiver answers with status " + status));
+            if (status >= 200 && status < 300) {
+                return Optional.empty();
+            }
+            String text = status < 0 ? "the answer is not HTTP" : "the receiver answers with status " + status;
+            return Optional.of(new Failure(Reason.HTTP_STATUS, text));
         } finally {
             http.disconnect();
         }
@@ -142,11 +146,9 @@ final class Delivery {
         http.setRequestProperty("User-Agent", "holdfast");
         // Do not send "Connection: close": the JDK may pool the socket anyway, and the next message would fail on it.
         if (url.getUserInfo() != null) {
+            byte[] credentials = url.getUserInfo().getBytes(StandardCharsets.UTF_8);
             http.setRequestProperty(
-                    "Authorization",
-                    "Basic "
-                            + Base64.getEncoder()
-                                    .encodeToString(url.getUserInfo().getBytes(StandardCharsets.UTF_8)));
+                    "Authorization", "Basic " + Base64.getEncoder().encodeToString(credentials));
         }
         if (http instanceof HttpsURLConnection https) {
             SSLContext context = SSLContext.getInstance("TLS");
@@ -158,7 +160,7 @@ final class Delivery {
 
     private static Optional<Failure> run(Program program, Message message, Duration timeout)
             throws InterruptedException {
-        // The mail program takes a line that begins with ~ for a command.
+        // mail(1) executes input lines that begin with a tilde, so such lines are indented.
         ScriptRunner.Input input = new ScriptRunner.Input(
                 message.whole().replace("\n~", "\n ~") + "\n",
                 Map.of(

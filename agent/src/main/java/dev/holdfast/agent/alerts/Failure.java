@@ -4,12 +4,13 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.util.List;
 
 /**
- * Why one attempt has failed.
+ * Describes why an attempt to deliver an alert message has failed.
  *
- * @param text without any part of the URL
- * @param output what a command complained of; only root may see it, because it may quote a secret
+ * @param text the explanation for operators; never contains any part of the webhook URL, which is a secret
+ * @param output the error output of a command; only root may see it, because it may quote a secret
  */
 record Failure(Reason reason, String text, List<String> output) {
+    /** The category of a failure, whose label is shown after the text. */
     enum Reason implements LabelledEnum {
         UNKNOWN_HOST,
         UNREACHABLE,

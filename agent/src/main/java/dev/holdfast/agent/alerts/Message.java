@@ -7,19 +7,20 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * One message. The names are those of the JSON.
+ * An alert as it is sent to a webhook or a command. The component names are the documented keys of the JSON
+ * payload.
  *
  * @param title what has happened
- * @param text what clients notice, what Holdfast will do, and what the reader should do
+ * @param text the impact on clients, what Holdfast will do, and what the operator should do
  * @param problems the keys of the open problems
- * @param host the sender
+ * @param host the name of the sending host
  */
 record Message(
         Kind kind, Event.Level level, String title, String text, List<String> problems, Instant at, String host) {
-    private static final int MAX_TITLE = 120;
+    private static final int MAX_TITLE_LENGTH = 120;
 
-    /** Discord, the strictest of the receivers, takes 2,000 characters. */
-    private static final int MAX_TEXT = 1_800;
+    /** Keeps title and text within the 2,000 characters that Discord, the strictest receiver, accepts. */
+    private static final int MAX_TEXT_LENGTH = 1_800;
 
     /** Why a message is sent. */
     enum Kind implements LabelledEnum {
@@ -29,10 +30,10 @@ record Message(
         TEST
     }
 
-    /** Filters the texts, because parts of them come from other hosts. */
+    /** Truncates the texts and replaces control characters, because parts of the texts come from other hosts. */
     Message {
-        title = Printable.line(truncate(title, MAX_TITLE));
-        text = Printable.lines(truncate(text, MAX_TEXT));
+        title = Printable.line(truncate(title, MAX_TITLE_LENGTH));
+        text = Printable.lines(truncate(text, MAX_TEXT_LENGTH));
     }
 
     static String truncate(String text, int length) {

@@ -16,19 +16,23 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries out the {@link AlertPolicy} of one receiver, and counts the results. */
+/**
+ * Sends alerts to one receiver (a webhook or a command). A background job feeds each cluster update to the
+ * {@link AlertPolicy}, delivers the resulting message, and records a receipt in the history. Successes and
+ * failures are counted for the status.
+ */
 final class Notifier {
     private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private final Recorder history;
     private final Scheduler.Job job;
-    private final AtomicReference<@Nullable ClusterState> latest = new AtomicReference<>();
+    private final AtomicReference<@Nullable ClusterState> pendingUpdate = new AtomicReference<>();
     private volatile Optional<? extends Receiver> receiver = Optional.empty();
     private volatile boolean idle = true;
     private @Nullable AlertPolicy policy;
     private long failedAtMillis;
-    private Map<String, String> failing = Map.of();
+    private Map<String, String> failureByReceiver = Map.of();
     private @Nullable Failure probeFailure;
     private long delivered;
     private long failed;
@@ -38,74 +42,80 @@ final class Notifier {
         this.job = scheduler.every(name, () -> Scheduler.UNTIL_WOKEN, this::run);
     }
 
-    synchronized void apply(Optional<? extends Receiver> next) {
-        if (!next.equals(receiver)) {
-            receiver = next;
-            failing = Map.of();
+    /** Sets or removes the receiver. A change clears the recorded delivery failure. */
+    synchronized void apply(Optional<? extends Receiver> newReceiver) {
+        if (!newReceiver.equals(receiver)) {
+            receiver = newReceiver;
+            failureByReceiver = Map.of();
         }
     }
 
     void update(ClusterState cluster) {
-        latest.set(cluster);
+        pendingUpdate.set(cluster);
         job.wake();
     }
 
     private void run() throws InterruptedException {
-        ClusterState cluster = latest.getAndSet(null);
+        ClusterState cluster = pendingUpdate.getAndSet(null);
         if (cluster == null) {
             return;
         }
-        Receiver to = receiver.orElse(null);
-        if (to == null) {
+        Optional<? extends Receiver> target = receiver;
+        if (target.isEmpty()) {
             policy = null;
             idle = true;
             return;
         }
         if (policy == null) {
-            policy = new AlertPolicy(to.toString(), now());
+            policy = new AlertPolicy(target.get().toString(), now());
         }
-        step(policy, to, cluster);
+        sendIfDue(policy, target.get(), cluster);
     }
 
-    private void step(AlertPolicy rules, Receiver to, ClusterState cluster) throws InterruptedException {
-        AlertHistory past = history.alertHistory(to.toString());
-        AlertPolicy.Draft draft = rules.next(cluster, past, now()).orElse(null);
-        idle = rules.isIdle();
-        Optional<Failure> unreachable = rules.needsProbe() ? Delivery.probe(to, TIMEOUT) : Optional.empty();
-        updateFailures(past.lastSentMillis(), unreachable);
-        if (unreachable.isPresent()) {
-            rules.onFailure(now());
-        } else if (draft != null) {
-            if (deliver(to, draft.message()).isEmpty()) {
-                rules.onDelivered(draft);
-                history.delivered(to.toString(), draft.receipt());
+    private void sendIfDue(AlertPolicy activePolicy, Receiver target, ClusterState cluster)
+            throws InterruptedException {
+        AlertHistory alertHistory = history.alertHistory(target.toString());
+        Optional<AlertPolicy.Draft> draft = activePolicy.next(cluster, alertHistory, now());
+        idle = activePolicy.isIdle();
+        Optional<Failure> probeResult = activePolicy.needsProbe() ? Delivery.probe(target, TIMEOUT) : Optional.empty();
+        updateFailures(alertHistory.lastSentMillis(), probeResult);
+        if (probeResult.isPresent()) {
+            activePolicy.onFailure(now());
+        } else if (draft.isPresent()) {
+            Optional<Failure> failure = deliver(target, draft.get().message());
+            if (failure.isEmpty()) {
+                activePolicy.onDelivered(draft.get());
+                history.delivered(target.toString(), draft.get().receipt());
             } else {
-                rules.onFailure(now());
+                activePolicy.onFailure(now());
             }
         }
     }
 
-    /** A failed delivery is over once another host has got a message through. This host then tries the next one again. */
-    private synchronized void updateFailures(long sentMillis, Optional<Failure> unreachable) {
-        probeFailure = unreachable.orElse(null);
+    /**
+     * Stores the probe's result. Clears a delivery failure once any host has delivered a later message, so that this
+     * host can be the sender again.
+     */
+    private synchronized void updateFailures(long sentMillis, Optional<Failure> probeResult) {
+        probeFailure = probeResult.orElse(null);
         if (sentMillis > failedAtMillis) {
-            failing = Map.of();
+            failureByReceiver = Map.of();
         }
     }
 
-    /** Makes one attempt on the calling thread, and counts it. */
-    Optional<Failure> deliver(Receiver to, Message message) throws InterruptedException {
-        Optional<Failure> failure = Delivery.attempt(to, message, TIMEOUT);
+    /** Makes one delivery attempt on the calling thread and counts it. Returns the failure, or empty on success. */
+    Optional<Failure> deliver(Receiver target, Message message) throws InterruptedException {
+        Optional<Failure> failure = Delivery.attempt(target, message, TIMEOUT);
         synchronized (this) {
             if (failure.isEmpty()) {
                 delivered++;
-                LOG.info("Message sent by {}: {}", to, message.title());
+                LOG.info("Message sent by {}: {}", target, message.title());
             } else {
                 failed++;
-                failedAtMillis = history.alertHistory(to.toString()).clockMillis();
+                failedAtMillis = history.alertHistory(target.toString()).clockMillis();
             }
-            if (receiver.equals(Optional.of(to))) {
-                failing = failure.map(why -> Map.of(to.toString(), why.toString()))
+            if (receiver.equals(Optional.of(target))) {
+                failureByReceiver = failure.map(cause -> Map.of(target.toString(), cause.toString()))
                         .orElse(Map.of());
             }
         }
@@ -126,7 +136,9 @@ final class Notifier {
                 keys,
                 delivered,
                 failed,
-                probeFailure == null || keys.isEmpty() ? failing : Map.of(keys.getFirst(), probeFailure.toString()));
+                probeFailure == null || keys.isEmpty()
+                        ? failureByReceiver
+                        : Map.of(keys.getFirst(), probeFailure.toString()));
     }
 
     private static Moment now() {

@@ -15,25 +15,29 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Debounces the cluster's findings. A problem fires once it has lasted for its hold, and is resolved once it has been absent for
- * {@link #RESOLVE}. A cause silences the effects that add nothing to it. Pure.
+ * Debounces the cluster's findings for {@link AlertPolicy}. As in Prometheus, a problem <em>fires</em> once it
+ * has lasted for a delay that depends on its type. It is resolved once it has been absent for {@link #RESOLVE}.
+ * A finding that is merely an effect of another finding is <em>silenced</em> and does not fire.
  */
 final class OpenProblems {
-    /** How long a problem must be absent. Shorter gaps neither resolve it nor restart its hold. */
+    /** How long a problem must be absent to be resolved. A shorter gap does not restart the firing delay either. */
     static final Duration RESOLVE = Duration.ofSeconds(29);
 
-    /** Longer than the restart of an agent. */
-    private static final Duration HOST_HOLD = Duration.ofSeconds(9);
+    /** The firing delay for an unreachable host, which outlasts the restart of an agent. */
+    private static final Duration HOST_DELAY = Duration.ofSeconds(9);
 
-    /** Longer than an election, a usual deployment, or Docker's first health check. */
-    private static final Duration ERROR_HOLD = Duration.ofSeconds(39);
+    /**
+     * The firing delay for errors, which outlasts an election, a typical deployment, or Docker's first health check.
+     */
+    private static final Duration ERROR_DELAY = Duration.ofSeconds(39);
 
-    /** Applies to warnings, and to errors while the cluster recovers. */
-    private static final Duration LONG_HOLD = Duration.ofMinutes(2);
+    /** The firing delay for warnings, and for errors while the cluster is recovering. */
+    private static final Duration LONG_DELAY = Duration.ofMinutes(2);
 
     private final Map<Integer, Problem> problems = new LinkedHashMap<>();
-    private final Set<Integer> reported = new HashSet<>();
+    private final Set<Integer> idsInLatestReport = new HashSet<>();
 
+    /** The debounce state of one finding. */
     private static final class Problem {
         private final Moment since;
         private Finding finding;
@@ -48,8 +52,8 @@ final class OpenProblems {
     }
 
     /** Returns an id that ignores who found the problem: the same fault on several hosts is one problem. */
-    static int id(Finding found) {
-        return id(found.code(), found.subject());
+    static int id(Finding finding) {
+        return id(finding.code(), finding.subject());
     }
 
     static int id(Code code, String subject) {
@@ -61,26 +65,27 @@ final class OpenProblems {
     }
 
     void update(ClusterState cluster, AlertHistory history, Moment now) {
-        reported.clear();
-        List<String> lost = cluster.lostHosts();
+        idsInLatestReport.clear();
+        List<String> lostHosts = cluster.lostHosts();
         for (Finding cause : cluster.report().problems()) {
-            for (Finding found : cause.withItsEffects().toList()) {
-                // A message that arrives has no need to say that messages fail.
-                if (found.code() == Code.ALERTS_FAILING || !reported.add(id(found))) {
+            for (Finding finding : cause.withItsEffects().toList()) {
+                // A message that gets delivered need not report that deliveries fail.
+                if (finding.code() == Code.ALERTS_FAILING || !idsInLatestReport.add(id(finding))) {
                     continue;
                 }
-                Problem problem = problems.computeIfAbsent(id(found), _ -> new Problem(found, now));
-                problem.finding = found;
+                Problem problem = problems.computeIfAbsent(id(finding), _ -> new Problem(finding, now));
+                problem.finding = finding;
                 problem.absentSince = null;
-                problem.silenced = isSilenced(found, cause, lost, history);
-                problem.firing |= history.last().problems().contains(id(found))
-                        || (!problem.silenced && !problem.since.isWithin(hold(found, cluster, history), now));
+                problem.silenced = isSilenced(finding, cause, lostHosts, history);
+                boolean alreadySent = history.last().problems().contains(id(finding));
+                boolean delayElapsed = !problem.since.isWithin(firingDelay(finding, cluster, history), now);
+                problem.firing |= alreadySent || (delayElapsed && !problem.silenced);
             }
         }
         problems.forEach((id, problem) -> {
-            // While hosts are lost, their warnings and those that only a leader sees are unknown, not resolved.
-            boolean unknown = problem.firing && !isError(problem.finding) && !lost.isEmpty();
-            if (!reported.contains(id) && !unknown && problem.absentSince == null) {
+            // While hosts are lost, a warning may be missing only because no host can detect it, so keep it open.
+            boolean unknown = problem.firing && !isError(problem.finding) && !lostHosts.isEmpty();
+            if (!idsInLatestReport.contains(id) && !unknown && problem.absentSince == null) {
                 problem.absentSince = now;
             }
         });
@@ -91,54 +96,58 @@ final class OpenProblems {
         }
     }
 
-    /** The services that a repair has not brought back share one message, which does not wait for the long hold. */
+    /** Fires all services that a repair has not restored together, so that they share one early message. */
     private void fireMissingServices(Moment now) {
         List<Problem> missing = problems.values().stream()
                 .filter(problem ->
                         isMissingService(problem.finding) && !problem.silenced && problem.absentSince == null)
                 .toList();
-        if (missing.stream().noneMatch(problem -> problem.since.isWithin(ERROR_HOLD, now))) {
+        if (missing.stream().noneMatch(problem -> problem.since.isWithin(ERROR_DELAY, now))) {
             missing.forEach(problem -> problem.firing = true);
         }
     }
 
-    static boolean isMissingService(Finding found) {
-        return found.code() == Code.WAITS_FOR_HOST
-                || (found.code() == Code.SERVICES_NOT_WHOLE && !found.subject().equals(Finding.SWARM));
+    static boolean isMissingService(Finding finding) {
+        return finding.code() == Code.WAITS_FOR_HOST
+                || (finding.code() == Code.SERVICES_NOT_WHOLE
+                        && !finding.subject().equals(Finding.SWARM));
     }
 
-    /** An effect is news only if clients lose something else by it. After the loss of a host, warnings wait for the recovery. */
-    private static boolean isSilenced(Finding found, Finding cause, List<String> lost, AlertHistory history) {
-        if (found.code() == Code.HOST_SILENT) {
+    /**
+     * Returns whether a finding must not fire. An effect fires only if it is an error with an additional impact on
+     * clients. After the loss of a host, warnings are silenced until the cluster has recovered.
+     */
+    private static boolean isSilenced(Finding finding, Finding cause, List<String> lostHosts, AlertHistory history) {
+        if (finding.code() == Code.HOST_SILENT) {
             return false;
         }
-        // A refused repair needs a person, even if it follows from the loss of a host.
-        boolean needsPerson = found.code() == Code.REPAIR_REFUSED
+        // A refused repair needs an operator, even if it follows from the loss of a host.
+        boolean needsOperator = finding.code() == Code.REPAIR_REFUSED
                 && (cause.code() == Code.HOST_SILENT || cause.code() == Code.NODE_DOWN);
-        if (id(found) == id(cause) || needsPerson) {
-            return !isError(found) && !lost.isEmpty() && history.recovering();
+        if (id(finding) == id(cause) || needsOperator) {
+            return !isError(finding) && !lostHosts.isEmpty() && history.recovering();
         }
-        boolean subjectIsCovered = found.subject().equals(cause.subject())
-                || lost.contains(found.subject())
+        boolean subjectIsCovered = finding.subject().equals(cause.subject())
+                || lostHosts.contains(finding.subject())
                 || cause.effects().stream()
                         .anyMatch(other ->
-                                other.code().isOutage() && other.subject().equals(found.subject()));
-        return !isError(found) || (subjectIsCovered && !found.code().isOutage());
+                                other.code().isOutage() && other.subject().equals(finding.subject()));
+        return !isError(finding) || (subjectIsCovered && !finding.code().isOutage());
     }
 
-    private static Duration hold(Finding found, ClusterState cluster, AlertHistory history) {
-        if (found.code() == Code.HOST_SILENT) {
-            return HOST_HOLD;
+    private static Duration firingDelay(Finding finding, ClusterState cluster, AlertHistory history) {
+        if (finding.code() == Code.HOST_SILENT) {
+            return HOST_DELAY;
         }
-        boolean mayPass = history.recovering()
-                && !(found.code() == Code.SWARM_NO_LEADER
-                        && cluster.isHealWithheld()
-                        && !cluster.lostHosts().isEmpty());
-        return isError(found) && !mayPass ? ERROR_HOLD : LONG_HOLD;
+        boolean quorumStaysLost = finding.code() == Code.SWARM_NO_LEADER
+                && cluster.isHealWithheld()
+                && !cluster.lostHosts().isEmpty();
+        boolean mayBeTransient = history.recovering() && !quorumStaysLost;
+        return isError(finding) && !mayBeTransient ? ERROR_DELAY : LONG_DELAY;
     }
 
-    static boolean isError(Finding found) {
-        return found.severity() == Code.Severity.ERROR;
+    static boolean isError(Finding finding) {
+        return finding.severity() == Code.Severity.ERROR;
     }
 
     /** Returns the problems that a message would list, errors first. */
@@ -154,13 +163,13 @@ final class OpenProblems {
     }
 
     /** Returns whether the latest report had this problem. */
-    boolean isReported(Finding found) {
-        return reported.contains(id(found));
+    boolean isReported(Finding finding) {
+        return idsInLatestReport.contains(id(finding));
     }
 
     /** Returns whether nothing suggests that this problem has ended. */
-    boolean isOpen(Finding found) {
-        Problem problem = problems.get(id(found));
+    boolean isOpen(Finding finding) {
+        Problem problem = problems.get(id(finding));
         return problem != null && problem.absentSince == null;
     }
 

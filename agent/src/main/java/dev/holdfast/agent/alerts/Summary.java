@@ -18,78 +18,83 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Words a message: what has happened, what clients notice, what Holdfast will do, and the one thing to do. Pure.
+ * Composes the title and text of an alert: what has happened, the impact on clients, what Holdfast will do, and
+ * one step for the operator. {@link AlertPolicy} decides when a message is due. A <em>force</em> is the repair
+ * of a lost quorum with {@code docker swarm init --force-new-cluster}.
  *
  * @param problems the open problems, errors first
  */
 record Summary(ClusterState cluster, AlertHistory history, List<Finding> problems, Instant now) {
     private static final int MAX_LISTED = 3;
-    private static final int MAX_LINE = 300;
+    private static final int MAX_LINE_LENGTH = 300;
     private static final String NOTHING_TO_DO = "There is nothing to do.";
 
+    /** Returns a notice, a resolution or a problem report, depending on what has changed since the last message. */
     Message message() {
-        boolean urgent = problems.stream().anyMatch(OpenProblems::isError);
-        Optional<Finding> fresh = problems.stream()
-                .filter(found -> !history.last().problems().contains(OpenProblems.id(found)))
+        boolean hasErrors = problems.stream().anyMatch(OpenProblems::isError);
+        Optional<Finding> newProblem = problems.stream()
+                .filter(finding -> !history.last().problems().contains(OpenProblems.id(finding)))
                 .findFirst();
-        List<String> lines = new ArrayList<>(list(history.notices().stream().map(Event::text)));
-        if (!history.notices().isEmpty() && fresh.isEmpty()) {
-            return notice(lines);
+        List<String> lines =
+                new ArrayList<>(toSentences(history.notices().stream().map(Event::text)));
+        if (!history.notices().isEmpty() && newProblem.isEmpty()) {
+            return composeNotice(lines);
         }
-        if (!urgent && (fresh.isEmpty() || history.last().urgent())) {
-            return resolution(lines);
+        if (!hasErrors && (newProblem.isEmpty() || history.last().urgent())) {
+            return composeResolution(lines);
         }
-        Finding main = fresh.orElseGet(problems::getFirst);
-        describeProblems(main, lines);
-        return message(
+        Finding mainProblem = newProblem.orElseGet(problems::getFirst);
+        describeProblems(mainProblem, lines);
+        return newMessage(
                 Message.Kind.PROBLEM,
-                OpenProblems.isError(main) ? Event.Level.ERROR : Event.Level.WARNING,
-                (fresh.isEmpty() ? "Partly resolved, but " : "") + title(main),
+                OpenProblems.isError(mainProblem) ? Event.Level.ERROR : Event.Level.WARNING,
+                (newProblem.isEmpty() ? "Partly resolved, but " : "") + title(mainProblem),
                 lines);
     }
 
-    private Message notice(List<String> lines) {
-        Event notice = force().orElse(history.notices().getLast());
+    private Message composeNotice(List<String> lines) {
+        Event notice = findForce().orElse(history.notices().getLast());
         if (!problems.isEmpty()) {
             describeProblems(problems.getFirst(), lines);
         }
-        String title = force().isPresent() ? notice.host() + " is repairing the Swarm" : firstClause(notice.text());
-        return message(Message.Kind.NOTICE, notice.kind().level(), title, lines);
+        String title = findForce().isPresent() ? notice.host() + " is repairing the Swarm" : firstClause(notice.text());
+        return newMessage(Message.Kind.NOTICE, notice.kind().level(), title, lines);
     }
 
-    private Optional<Event> force() {
+    private Optional<Event> findForce() {
         return history.notices().stream()
                 .filter(event -> event.kind() == Event.Kind.FORCED)
                 .findFirst();
     }
 
-    private Message resolution(List<String> lines) {
+    private Message composeResolution(List<String> lines) {
         List<String> cutOff = history.cutOffHosts();
         if (!cutOff.isEmpty()) {
             lines.add(Layout.and(cutOff) + (cutOff.size() == 1 ? " was" : " were") + " cut off from the network.");
         }
-        lines.addAll(list(history.endings().stream().map(Event::text)));
-        lines.addAll(addresses());
+        lines.addAll(toSentences(history.endings().stream().map(Event::text)));
+        lines.addAll(describeAddresses());
         if (history.clientWait().isPositive()) {
-            lines.add("Clients waited up to " + clientWait() + ".");
+            lines.add("Clients waited up to " + formatClientWait() + ".");
         } else if (!history.endings().isEmpty()
                 && history.endings().stream().noneMatch(event -> event.kind() == Event.Kind.ERROR_OVER)) {
             lines.add("Holdfast saw no outage for clients.");
         }
-        lines.addAll(list(problems.stream().map(found -> "Still open: " + Layout.sentence(found))));
-        lines.add(problems.isEmpty() ? NOTHING_TO_DO : toDo(problems.getFirst()));
-        return message(
+        lines.addAll(toSentences(problems.stream().map(finding -> "Still open: " + Layout.sentence(finding))));
+        lines.add(problems.isEmpty() ? NOTHING_TO_DO : describeNextStep(problems.getFirst()));
+        return newMessage(
                 Message.Kind.RESOLVED,
                 Event.Level.OK,
                 problems.isEmpty() ? "All is well again" : "All is well again, apart from warnings",
                 lines);
     }
 
-    private String clientWait() {
+    /** Formats the duration of the outage, rounded up to whole seconds. */
+    private String formatClientWait() {
         return Layout.duration(history.clientWait().plusMillis(999));
     }
 
-    private void describeProblems(Finding main, List<String> lines) {
+    private void describeProblems(Finding mainProblem, List<String> lines) {
         List<String> lost = cluster.lostHosts();
         if (!lost.isEmpty()) {
             lines.add(cluster.self() + " gets no answer from " + Layout.and(lost) + ".");
@@ -99,68 +104,72 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
             lines.add("To do: Check the cable of " + cluster.self() + ", the switch and the router.");
             return;
         }
-        lines.addAll(list(Stream.concat(Stream.of(main), problems.stream())
-                .filter(found -> found.code() != Code.HOST_SILENT)
+        lines.addAll(toSentences(Stream.concat(Stream.of(mainProblem), problems.stream())
+                .filter(finding -> finding.code() != Code.HOST_SILENT)
                 .map(Layout::sentence)));
-        List<String> impacts = list(problems.stream().flatMap(found -> Advice.impact(found).stream()));
-        lines.addAll(impacts.isEmpty() && force().isEmpty() ? addresses() : impacts);
-        repair().ifPresent(lines::add);
-        lines.add(toDo(main));
+        List<String> impacts = toSentences(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
+        lines.addAll(impacts.isEmpty() && findForce().isEmpty() ? describeAddresses() : impacts);
+        describeRepair().ifPresent(lines::add);
+        lines.add(describeNextStep(mainProblem));
     }
 
-    private List<String> addresses() {
-        return list(cluster.report().addresses().stream()
+    private List<String> describeAddresses() {
+        return toSentences(cluster.report().addresses().stream()
                 .filter(shared -> shared.holder() != null)
                 .map(shared -> "Clients reach " + Excerpt.join(", ", shared.addresses()) + " on " + shared.holder()));
     }
 
-    private Optional<String> repair() {
+    /** Returns what Holdfast does about a lost quorum, or empty if no repair is needed or under way. */
+    private Optional<String> describeRepair() {
         if (cluster.isRepaired(history) && problems.stream().anyMatch(OpenProblems::isMissingService)) {
             return Optional.empty();
         }
-        if (force().isPresent()) {
+        if (findForce().isPresent()) {
             return Optional.of(
                     "Services stop meanwhile, and should be back within a minute. Those with data on a lost host wait for it.");
         }
         if (cluster.healer().isEmpty() && !cluster.lacksQuorum()) {
             return Optional.empty();
         }
-        String effect = (cluster.lostHosts().isEmpty()
-                        ? "The Swarm has no quorum"
-                        : "Without " + Layout.and(cluster.lostHosts()) + ", the Swarm has no quorum")
-                + ", so it can't replace services that have stopped. ";
-        if (cluster.swarms().noneMatch(swarm -> swarm.policy().acts())) {
-            return Optional.of(effect + "Holdfast will not repair it, because the policy is observe.");
-        }
-        if (cluster.answering().stream().allMatch(HostReport::maintenance)) {
-            return Optional.of(effect + "Holdfast will not repair it from a host in maintenance.");
-        }
-        if (cluster.isHealWithheld()) {
-            return cluster.healer()
-                    .map(swarm -> effect
-                            + sentence("Holdfast does not repair it "
-                                    + delay(swarm)
-                                            .map(time -> "for the next " + time)
-                                            .orElse("for now") + ": " + swarm.explanation()));
-        }
-        String when =
-                cluster.healer().flatMap(this::delay).map(time -> "in " + time).orElse("in about a minute");
+        List<String> lost = cluster.lostHosts();
+        String subject = lost.isEmpty() ? "The Swarm" : "Without " + Layout.and(lost) + ", the Swarm";
         return Optional.of(
-                effect + "Holdfast will repair it " + when + ", if services were lost and a repair is safe.");
+                subject + " has no quorum, so it can't replace services that have stopped. " + describeHealPlan());
     }
 
-    private Optional<String> delay(SwarmReport swarm) {
+    private String describeHealPlan() {
+        if (cluster.swarms().noneMatch(swarm -> swarm.policy().acts())) {
+            return "Holdfast will not repair it, because the policy is observe.";
+        }
+        if (cluster.answering().stream().allMatch(HostReport::maintenance)) {
+            return "Holdfast will not repair it from a host in maintenance.";
+        }
+        Optional<SwarmReport> healer = cluster.healer();
+        Optional<String> delay = healer.flatMap(this::formatDelay);
+        if (cluster.isHealWithheld()) {
+            String period = delay.map(time -> "for the next " + time).orElse("for now");
+            return toSentence("Holdfast does not repair it " + period + ": "
+                    + healer.orElseThrow().explanation());
+        }
+        return "Holdfast will repair it in " + delay.orElse("about a minute")
+                + ", if services were lost and a repair is safe.";
+    }
+
+    private Optional<String> formatDelay(SwarmReport swarm) {
         return Optional.ofNullable(swarm.waitingUntil())
                 .map(until -> Layout.span(now.until(until).toSeconds() + 1));
     }
 
-    /** Uses the general advice for what a host has found: its exact commands may be wrong by the time that somebody reads them. */
-    private String toDo(Finding main) {
+    /**
+     * Returns the operator's next step. A single host's finding gets general advice, because its exact commands may
+     * be stale by the time the message is read.
+     */
+    private String describeNextStep(Finding mainProblem) {
         Finding cause = cluster.report().problems().stream()
-                .filter(root ->
-                        OpenProblems.isError(main) && root.withItsEffects().anyMatch(main::equals))
+                .filter(root -> OpenProblems.isError(mainProblem)
+                        && root.withItsEffects().anyMatch(mainProblem::equals))
                 .findFirst()
-                .orElse(main);
+                .orElse(mainProblem);
         boolean betweenHosts = cause.host().isEmpty()
                 || cause.effects().stream().anyMatch(effect -> effect.code() == Code.HOST_SILENT);
         if (betweenHosts && cause.remedy().size() == 1) {
@@ -169,11 +178,11 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
         return "To do: " + Advice.remedy(cause.code(), cause.host().isEmpty() ? cluster.self() : cause.host());
     }
 
-    private String title(Finding main) {
+    private String title(Finding mainProblem) {
         if (cluster.isCutOff()) {
             return cluster.self() + " is cut off from the network";
         }
-        if (cluster.isRepaired(history) && OpenProblems.isMissingService(main)) {
+        if (cluster.isRepaired(history) && OpenProblems.isMissingService(mainProblem)) {
             List<String> missing = problems.stream()
                     .filter(OpenProblems::isMissingService)
                     .map(Finding::subject)
@@ -183,15 +192,15 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
             return "The Swarm is repaired, but " + Excerpt.join(", ", missing) + (missing.size() == 1 ? " is" : " are")
                     + " not back";
         }
-        if (main.code() != Code.HOST_SILENT) {
-            return firstClause(main.text());
+        if (mainProblem.code() != Code.HOST_SILENT) {
+            return firstClause(mainProblem.text());
         }
         if (cluster.report().agents().stream().anyMatch(agent -> agent.silence() == ClusterReport.Silence.ONE_WAY)) {
             return cluster.self() + " can't reach " + Layout.and(cluster.lostHosts());
         }
         int lost = cluster.lostHosts().size();
         return lost == 1
-                ? main.subject() + " is down"
+                ? mainProblem.subject() + " is down"
                 : lost + " of " + cluster.report().agents().size() + " hosts are down";
     }
 
@@ -199,20 +208,23 @@ record Summary(ClusterState cluster, AlertHistory history, List<Finding> problem
         return text.replaceFirst("([.:;]|, (so|because|which))( .*)?$", "");
     }
 
-    private static List<String> list(Stream<String> texts) {
-        List<String> all = texts.map(Summary::sentence).distinct().toList();
-        if (all.size() <= MAX_LISTED) {
-            return all;
+    /** Returns the first few distinct texts as sentences, followed by the number of omitted texts. */
+    private static List<String> toSentences(Stream<String> texts) {
+        List<String> sentences = texts.map(Summary::toSentence).distinct().toList();
+        if (sentences.size() <= MAX_LISTED) {
+            return sentences;
         }
-        return Stream.concat(all.stream().limit(MAX_LISTED), Stream.of("And " + (all.size() - MAX_LISTED) + " more."))
+        return Stream.concat(
+                        sentences.stream().limit(MAX_LISTED),
+                        Stream.of("And " + (sentences.size() - MAX_LISTED) + " more."))
                 .toList();
     }
 
-    private static String sentence(String text) {
-        return Printable.line(Message.truncate(text.endsWith(".") ? text : text + ".", MAX_LINE));
+    private static String toSentence(String text) {
+        return Printable.line(Message.truncate(text.endsWith(".") ? text : text + ".", MAX_LINE_LENGTH));
     }
 
-    private Message message(Message.Kind kind, Event.Level level, String title, List<String> lines) {
+    private Message newMessage(Message.Kind kind, Event.Level level, String title, List<String> lines) {
         return new Message(
                 kind,
                 level,

@@ -4,47 +4,50 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Instant;
 
 /**
- * One line of the history, the same on all hosts.
+ * One line of the cluster's history, as shown by {@code holdfast history} and the status page. All hosts derive
+ * the same events from their replicated event logs.
  *
- * @param at when it happened, by the clock of {@code host}
- * @param key names what it is about; the beginning and the end of one thing have the same
- * @param host who did or saw it
- * @param text one sentence that can stand alone; for people only
+ * @param at when the event happened, by the wall clock of {@code host}
+ * @param key identifies the subject, such as {@code host/cube01}; the start and the end of a problem share a key
+ * @param host the host that caused or observed the event
+ * @param text a self-contained sentence for operators; not meant to be parsed
  */
 public record Event(Instant at, Kind kind, String key, String host, String text) {
-    /** How much an event should worry its reader. */
+    /** The severity of an event. */
     public enum Level implements LabelledEnum {
         ERROR,
         WARNING,
         INFO,
-        /** Something bad has ended. */
+        /** A problem has ended. */
         OK
     }
 
-    /** What can happen. */
+    /** The type of an event, which also determines its severity. */
     public enum Kind implements LabelledEnum {
         AGENT_STARTED(Level.INFO),
         AGENT_STOPPED(Level.INFO),
         HOST_LOST(Level.WARNING),
         HOST_BACK(Level.OK),
         ADDRESS_MOVED(Level.INFO),
-        /** Why a host no longer holds an address. */
+        /** A host has given up a virtual address; the text has the reason. */
         ADDRESS_RELEASED(Level.INFO),
         QUORUM_LOST(Level.ERROR),
         QUORUM_BACK(Level.OK),
-        /** Holdfast leaves a heal or a repair to a person. */
+        /** Holdfast has declined to heal or repair the Swarm, so an operator may have to act. */
         REFUSED(Level.WARNING),
+        /** A new cluster was forced with {@code docker swarm init --force-new-cluster}. */
         FORCED(Level.WARNING),
-        /** The managers that a force threw out vote again. */
+        /** The managers that a forced new cluster had removed are Raft members again. */
         MANAGERS_BACK(Level.OK),
         /** A one-off announcement, such as a changed setting. */
         NOTICE(Level.INFO),
-        /** Any other call to Docker. */
+        /** Holdfast has run a repair operation other than a force, such as restarting Docker. */
         ACTED(Level.INFO),
         SERVICES_DOWN(Level.ERROR),
         SERVICES_BACK(Level.OK),
-        /** A warning that has lasted. */
+        /** A warning has persisted and needs an operator's attention. */
         TO_DO(Level.WARNING),
+        /** A {@link #TO_DO} warning has ended. */
         DONE(Level.OK),
         ERROR(Level.ERROR),
         ERROR_OVER(Level.OK);

@@ -15,90 +15,106 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The latest notes of all hosts. Two event logs that have traded letters hold the same. Thread-safe, and without I/O.
+ * A bounded, replicated log of the latest {@link Note entries} of all hosts. Two logs hold the same entries once
+ * they have exchanged {@link Letter}s. This class is thread-safe and does no I/O.
  *
- * <p>Wall clocks may be wrong, so a hybrid logical clock orders the notes. It counts milliseconds, never goes back, and jumps ahead to any
- * later clock that it hears of. So whatever a host writes after an exchange comes after all that the other host had written.
+ * <p>Wall clocks may be wrong, so a hybrid logical clock orders the entries. That clock counts milliseconds,
+ * never goes back, and jumps ahead to any later time that it receives. An entry written after an exchange is
+ * therefore ordered after everything that the other host had written before.
  */
 final class EventLog {
     static final int MAX_NOTES = 1_000;
 
-    /** A host that flaps must not push out what the others have seen. */
+    /** Keeps a flapping host from evicting the entries of the other hosts. */
     static final int MAX_PER_HOST = 300;
 
-    /** So many fit into one message. */
+    /** The number of entries that fit into one peer message. */
     static final int MAX_PER_LETTER = 40;
 
-    /** Leaves room to count on, whatever another host claims. */
+    /** Enough round trips to transfer a full log in each direction. */
+    private static final int MAX_ROUND_TRIPS = 2 * MAX_NOTES / MAX_PER_LETTER + 1;
+
+    /** Caps the times received from other hosts, so that the logical clock cannot overflow. */
     private static final long MAX_CLOCK = 1L << 52;
 
-    /** A smaller difference may be only the delay between reading the two clocks. */
+    /** The smallest change of the wall clock that counts as a step rather than as measurement noise. */
     private static final Duration MIN_CLOCK_STEP = Duration.ofSeconds(2);
 
-    private final String run;
-    private final Supplier<Moment> time;
+    private final String runId;
+    private final Supplier<Moment> timeSource;
     private final Moment started;
     private final NavigableSet<Note> notes = new TreeSet<>(Note.BY_ORDER);
-    private Duration clockSet = Duration.ZERO;
+
+    /** How far the wall clock has been stepped, for example by NTP, since this log was created. */
+    private Duration clockStep = Duration.ZERO;
+
     private long clockAtStart;
-    private long lastOrder;
+    private long lastWriteTime;
     private Timeline timeline = Timeline.of(List.of());
 
     /**
-     * What one event log tells another.
+     * One message in the synchronization of two event logs.
      *
-     * @param known the order of the latest note that it has of each run
-     * @param notes the oldest of those that the other lacks
+     * @param clock the sender's logical clock
+     * @param known for each run id, the logical time of the latest entry that the sender has
+     * @param notes the oldest entries that the receiver lacks
      */
     record Letter(long clock, Map<String, Long> known, List<Note> notes) {}
 
-    EventLog(String run, Supplier<Moment> time) {
-        this.run = run;
-        this.time = time;
-        this.started = time.get();
+    EventLog(String runId, Supplier<Moment> timeSource) {
+        this.runId = runId;
+        this.timeSource = timeSource;
+        this.started = timeSource.get();
     }
 
-    /** {@return the notes as events} It is the same object until they change. */
+    /** Returns the merged view of the entries. The same instance is returned until the entries change. */
     synchronized Timeline timeline() {
         return timeline;
     }
 
-    /** {@return the new notes} If the wall clock was set, there is at least one, which corrects the earlier times of this run. */
-    synchronized List<Note> write(String host, List<Fact> facts) {
-        Moment now = time.get();
-        Duration set = Duration.between(started.wall().plus(now.since(started)), now.wall())
+    /**
+     * Appends events of this host and returns the new entries. If the wall clock has been stepped, an extra entry
+     * records the step, so that the earlier timestamps of this run can be corrected.
+     */
+    synchronized List<Note> write(String host, List<Fact> events) {
+        Moment now = timeSource.get();
+        Duration step = Duration.between(started.wall().plus(now.since(started)), now.wall())
                 .truncatedTo(ChronoUnit.MILLIS);
-        List<Fact> all = new ArrayList<>(facts);
-        if (set.minus(clockSet).abs().compareTo(MIN_CLOCK_STEP) >= 0) {
-            clockSet = set;
-            all.add(new Fact(Fact.Step.HAPPENS, Event.Kind.ACTED, "clock", "", Duration.ZERO));
+        List<Fact> toWrite = new ArrayList<>(events);
+        if (step.minus(clockStep).abs().compareTo(MIN_CLOCK_STEP) >= 0) {
+            clockStep = step;
+            toWrite.add(new Fact(Fact.Step.HAPPENS, Event.Kind.ACTED, "clock", "", Duration.ZERO));
         }
         List<Note> written = new ArrayList<>();
-        for (Fact fact : all) {
-            lastOrder = clock(now.wall().toEpochMilli()) + 1;
-            written.add(new Note(host, run, lastOrder, now.wall(), clockSet, fact));
+        for (Fact event : toWrite) {
+            lastWriteTime = advanceClock(now.wall().toEpochMilli()) + 1;
+            written.add(new Note(host, runId, lastWriteTime, now.wall(), clockStep, event));
         }
         add(written);
         return written;
     }
 
     synchronized AlertHistory alertHistory(String receiver) {
-        return AlertHistory.of(timeline, receiver, clock(time.get().wall().toEpochMilli()));
+        return AlertHistory.of(
+                timeline, receiver, advanceClock(timeSource.get().wall().toEpochMilli()));
     }
 
-    private long clock(long atLeast) {
-        long passed = time.get().since(started).toMillis();
-        clockAtStart = Math.max(clockAtStart, Math.clamp(atLeast, 0, MAX_CLOCK) - passed);
-        return Math.max(clockAtStart + passed, lastOrder);
+    /** Advances the logical clock to at least the given time, and returns the clock's new value. */
+    private long advanceClock(long atLeast) {
+        long elapsedMillis = timeSource.get().since(started).toMillis();
+        clockAtStart = Math.max(clockAtStart, Math.clamp(atLeast, 0, MAX_CLOCK) - elapsedMillis);
+        return Math.max(clockAtStart + elapsedMillis, lastWriteTime);
     }
 
-    synchronized void add(List<Note> more) {
-        if (more.isEmpty() || !notes.addAll(more.stream().filter(Note::isSane).toList())) {
+    /** Merges entries into the log, ignoring invalid ones, and evicts the oldest entries beyond the limits. */
+    synchronized void add(List<Note> newEntries) {
+        boolean changed = notes.addAll(newEntries.stream().filter(Note::isSane).toList());
+        if (!changed) {
             return;
         }
-        long _ = clock(notes.getLast().order());
+        long _ = advanceClock(notes.getLast().order());
         Map<String, Integer> counts = new HashMap<>();
-        notes.descendingSet().removeIf(note -> counts.merge(note.host(), 1, Integer::sum) > MAX_PER_HOST);
+        notes.descendingSet().removeIf(entry -> counts.merge(entry.host(), 1, Integer::sum) > MAX_PER_HOST);
         while (notes.size() > MAX_NOTES) {
             notes.removeFirst();
         }
@@ -108,38 +124,38 @@ final class EventLog {
         }
     }
 
-    /** {@return the first letter of an exchange} */
-    synchronized Letter greeting() {
-        return letter(List.of());
-    }
-
-    /** Takes a letter in; {@return the answer} */
-    synchronized Letter answer(Letter theirs) {
-        long _ = clock(theirs.clock());
-        add(theirs.notes().stream().limit(MAX_PER_LETTER).toList());
-        return letter(notes.stream()
-                .filter(note -> note.order() > theirs.known().getOrDefault(note.run(), -1L))
+    /** Merges a message from another log, and returns a reply with the entries that the sender lacks. */
+    synchronized Letter answer(Letter received) {
+        long _ = advanceClock(received.clock());
+        add(received.notes().stream().limit(MAX_PER_LETTER).toList());
+        return newMessage(notes.stream()
+                .filter(entry -> entry.order() > received.known().getOrDefault(entry.run(), -1L))
                 .limit(MAX_PER_LETTER)
                 .toList());
     }
 
-    private Letter letter(List<Note> lacking) {
+    private synchronized Letter newMessage(List<Note> missingEntries) {
         return new Letter(
-                clock(time.get().wall().toEpochMilli()),
+                advanceClock(timeSource.get().wall().toEpochMilli()),
                 notes.stream().collect(Collectors.toMap(Note::run, Note::order, Math::max)),
-                lacking);
+                missingEntries);
     }
 
-    /** Trades letters with another event log; {@return whether both have all notes now} */
-    boolean exchange(Function<Letter, Optional<Letter>> other) {
-        Letter mine = greeting();
-        for (int i = 0; i <= 2 * MAX_NOTES / MAX_PER_LETTER; i++) {
-            Letter theirs = other.apply(mine).orElse(null);
-            if (theirs == null) {
+    /**
+     * Synchronizes this log with the log of another host.
+     *
+     * @param transport sends a message and returns the reply, or empty if there was none
+     * @return whether both logs are now complete
+     */
+    boolean exchange(Function<Letter, Optional<Letter>> transport) {
+        Letter request = newMessage(List.of());
+        for (int i = 0; i < MAX_ROUND_TRIPS; i++) {
+            Optional<Letter> reply = transport.apply(request);
+            if (reply.isEmpty()) {
                 return false;
             }
-            mine = answer(theirs);
-            if (mine.notes().isEmpty() && theirs.notes().size() < MAX_PER_LETTER) {
+            request = answer(reply.get());
+            if (request.notes().isEmpty() && reply.get().notes().size() < MAX_PER_LETTER) {
                 return true;
             }
         }

@@ -7,12 +7,14 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one host has done or seen.
+ * Something that one host has done or observed. The {@link EventLog} stores and replicates these, and
+ * {@link Timeline} merges those of all hosts into the {@link Event}s that operators see.
  *
- * @param text empty if it is not worth a line
- * @param age how long before it was written down it happened
- * @param clientWait for a failover, how long the address did not answer; otherwise zero
- * @param receipt present if the fact is that a message was delivered to the receiver named by {@code key}
+ * @param key identifies the subject, as {@code TYPE/NAME}; the start and the end of a problem share a key
+ * @param text the sentence for the history; an event with an empty text is tracked but not shown
+ * @param age the time between the event and its being written to the log
+ * @param clientWait for a failover, how long the virtual address was unreachable; otherwise zero
+ * @param receipt present if the event records the delivery of an alert to the receiver named by {@code key}
  */
 record Fact(
         Step step,
@@ -22,35 +24,36 @@ record Fact(
         Duration age,
         Duration clientWait,
         @Nullable Receipt receipt) {
-    /** The key of a lost host starts with this. */
+    /** Key prefix for the loss of a host, followed by the name of the lost host. */
     static final String HOST = "host/";
 
-    /** So does that of a host which hears no other. */
+    /** Key prefix for the loss of contact with all other hosts, followed by the name of the observing host. */
     static final String ALONE = "alone/";
 
-    /** And that of a service which waits for the host with its data. */
+    /** Key prefix for a service that waits for the node with its data, followed by the service's name. */
     static final String WAITS = Code.WAITS_FOR_HOST.label() + "/";
 
     /** The key of an outage of services. */
     static final String SERVICES = "services";
 
-    private static final int MAX_TEXT = 400;
-    private static final int MAX_KEY = 300;
+    private static final int MAX_TEXT_LENGTH = 400;
+    private static final int MAX_KEY_LENGTH = 300;
 
-    /** How it relates to other facts with its key. */
+    /** How an event relates to other events with the same key. */
     enum Step implements LabelledEnum {
-        /** Only this host can know it. */
+        /** A one-off event without a duration. */
         HAPPENS,
-        /** Other hosts may see the same. */
+        /** The start of a problem, which other hosts may observe too. */
         BEGINS,
+        /** The end of a problem. */
         ENDS,
-        /** This host has left an address to another, which may tell of that itself. */
+        /** This host has yielded a virtual address to another host, which may record the same move. */
         YIELDS
     }
 
     Fact {
-        key = cut(key, MAX_KEY);
-        text = cut(text, MAX_TEXT);
+        key = truncate(key, MAX_KEY_LENGTH);
+        text = truncate(text, MAX_TEXT_LENGTH);
     }
 
     Fact(Step step, Event.Kind kind, String key, String text, Duration age) {
@@ -65,7 +68,7 @@ record Fact(
         return new Fact(Step.HAPPENS, Event.Kind.NOTICE, receiver, "", Duration.ZERO, Duration.ZERO, receipt);
     }
 
-    private static String cut(String text, int length) {
+    private static String truncate(String text, int length) {
         return Printable.line(text.length() <= length ? text : text.substring(0, length - 3) + "...");
     }
 

@@ -11,10 +11,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What this host sees at one moment.
+ * This host's view of the cluster at one instant, from which {@link Observer} derives history events.
  *
- * @param members the names of the other hosts
- * @param round empty if the Swarm is not watched
+ * @param self the name of this host
+ * @param members the names of the other hosts in the cluster
+ * @param hosts the latest reports received from the other hosts
+ * @param round the healer's latest reconciliation round; empty if Swarm monitoring is off
+ * @param findings the current problems of this host and between the hosts
  * @param linkDown whether all interfaces that VRRP uses are down
  */
 record HostSnapshot(
@@ -29,12 +32,12 @@ record HostSnapshot(
         return round.map(Round::world);
     }
 
-    /** {@return for how long a host has not been heard; empty if it never was in this run} */
+    /** Returns the time since the host's last report, or empty if none has arrived since this agent started. */
     Optional<Duration> silence(String host) {
-        return hosts.named(host).map(one -> now.since(one.heard()));
+        return hosts.named(host).map(peer -> now.since(peer.heard()));
     }
 
-    /** A host that has joined, but whose agent has never run, is not lost. */
+    /** Returns a copy without the members whose agent has never run, so that they are not reported as lost. */
     HostSnapshot withoutNewcomers(Timeline timeline) {
         List<String> known = members.stream()
                 .filter(host -> hosts.named(host).isPresent() || timeline.knows(host))
@@ -42,24 +45,28 @@ record HostSnapshot(
         return new HostSnapshot(self, now, known, hosts, round, findings, linkDown);
     }
 
+    /** Returns the members from which no recent report has arrived. */
     List<String> silent() {
-        return members.stream()
-                .filter(host -> silence(host)
-                        .filter(time -> time.compareTo(Hosts.PRESENT) < 0)
-                        .isEmpty())
-                .toList();
+        return members.stream().filter(host -> !hasRecentReport(host)).toList();
+    }
+
+    private boolean hasRecentReport(String host) {
+        return silence(host).filter(time -> time.compareTo(Hosts.PRESENT) < 0).isPresent();
     }
 
     boolean anotherReports(SwarmState state) {
         return hosts.heardWithin(Hosts.PRESENT, now).stream().anyMatch(report -> report.state() == state);
     }
 
-    /** {@return whether this host is in a Swarm of which no host sees a leader} Then little is known of nodes and services. */
+    /**
+     * Returns whether this host is in a Swarm in which no reachable host has a leader. Docker cannot list nodes or
+     * services without a leader, so their state is then unknown.
+     */
     boolean isBlind() {
-        return world().filter(world -> world.memory().everInSwarm()
-                                && !world.hasLeader()
-                                && !world.engine().is(SwarmState.INACTIVE))
-                        .isPresent()
-                && !anotherReports(SwarmState.HAS_LEADER);
+        boolean noLeaderHere = world().filter(world -> world.memory().everInSwarm()
+                        && !world.hasLeader()
+                        && !world.engine().is(SwarmState.INACTIVE))
+                .isPresent();
+        return noLeaderHere && !anotherReports(SwarmState.HAS_LEADER);
     }
 }

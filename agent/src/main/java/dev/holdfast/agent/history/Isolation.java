@@ -4,53 +4,68 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A period in which a host heard no other, although another one was running. What the host observed meanwhile says nothing
- * about the cluster. The bounds are on the clock of the event log.
+ * A period in which a host had no contact with any other host, although at least one other host was running.
+ * {@link Timeline} discards what the host observed meanwhile, because from its side the whole cluster appeared
+ * to be down.
  *
- * @param networkWide whether each of the other running hosts was alone too, as when the switch is off
+ * @param from the start, on the logical clock of the {@link EventLog}
+ * @param to the end, on the same clock; {@link Long#MAX_VALUE} while the isolation lasts
+ * @param networkWide whether all other running hosts were isolated too, as when the network switch is off
  */
 record Isolation(String host, long from, long to, boolean networkWide) {
-    /** The hosts notice the start and the end of a cut up to one poll apart. */
+    /** The hosts detect the start and the end of a partition up to one poll interval apart. */
     private static final long SLACK_MILLIS = 5_000;
 
-    /** Returns the isolations that the notes prove. A host whose peers were really down finds no note of theirs from that time. */
-    static List<Isolation> findAll(List<Note> notes) {
-        List<Note> losses = notes.stream()
-                .filter(note ->
-                        note.fact().step() == Fact.Step.BEGINS && note.fact().kind() == Event.Kind.HOST_LOST)
+    /**
+     * Returns the isolations that the entries prove. The proof is an entry by another host from the same period: if
+     * the other hosts had really been down, they could not have written one.
+     */
+    static List<Isolation> findAll(List<Note> entries) {
+        List<Note> losses = entries.stream()
+                .filter(entry ->
+                        entry.fact().step() == Fact.Step.BEGINS && entry.fact().kind() == Event.Kind.HOST_LOST)
                 .toList();
-        List<Isolation> found = new ArrayList<>();
+        List<Isolation> isolations = new ArrayList<>();
         for (Note start : losses) {
             if (!isAlone(start)) {
                 continue;
             }
-            long end = notes.stream()
-                    .filter(note -> note.order() > start.order()
-                            && isAlone(note)
-                            && note.host().equals(start.host()))
-                    .mapToLong(Note::order)
-                    .findFirst()
-                    .orElse(Long.MAX_VALUE);
+            long end = findEnd(start, entries);
             long from = start.position() - SLACK_MILLIS;
-            List<Note> others = losses.stream()
-                    .filter(note -> !note.host().equals(start.host()) && note.order() > from && note.order() < end)
-                    .filter(note -> isAlone(note) || note.fact().key().equals(Fact.HOST + start.host()))
+            List<Note> lossesOnOtherHosts = losses.stream()
+                    .filter(entry -> !entry.host().equals(start.host()) && entry.order() > from && entry.order() < end)
+                    .filter(entry -> isAlone(entry) || entry.fact().key().equals(Fact.HOST + start.host()))
                     .toList();
-            if (!others.isEmpty()) {
-                found.add(new Isolation(
-                        start.host(), start.position(), end, others.stream().allMatch(Isolation::isAlone)));
+            if (!lossesOnOtherHosts.isEmpty()) {
+                isolations.add(new Isolation(
+                        start.host(),
+                        start.position(),
+                        end,
+                        lossesOnOtherHosts.stream().allMatch(Isolation::isAlone)));
             }
         }
-        return found;
+        return isolations;
     }
 
-    static boolean isAlone(Note note) {
-        return note.fact().key().equals(Fact.ALONE + note.host());
+    private static long findEnd(Note start, List<Note> entries) {
+        return entries.stream()
+                .filter(entry -> entry.order() > start.order()
+                        && isAlone(entry)
+                        && entry.host().equals(start.host()))
+                .mapToLong(Note::order)
+                .findFirst()
+                .orElse(Long.MAX_VALUE);
     }
 
-    boolean covers(Note note) {
-        return note.host().equals(host)
-                && note.position() >= from - SLACK_MILLIS
-                && note.position() - SLACK_MILLIS <= to;
+    /** Returns whether the entry records that its writer lost or regained contact with all other hosts. */
+    static boolean isAlone(Note entry) {
+        return entry.fact().key().equals(Fact.ALONE + entry.host());
+    }
+
+    /** Returns whether the isolated host recorded the entry's event during this period. */
+    boolean covers(Note entry) {
+        return entry.host().equals(host)
+                && entry.position() >= from - SLACK_MILLIS
+                && entry.position() - SLACK_MILLIS <= to;
     }
 }

@@ -15,19 +15,25 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The notes on disk, one on each line. If the disk fails, they are still in memory and on the other hosts. For one thread. */
+/**
+ * Persists the {@link EventLog} in the state directory, with one JSON entry per line. I/O errors are only
+ * logged, because the entries remain in memory and on the other hosts. Not thread-safe.
+ */
 final class NoteFile {
     static final String NAME = "history.jsonl";
 
     private static final Logger LOG = LoggerFactory.getLogger(NoteFile.class);
 
-    /** The last free space belongs to healing's journal. */
+    /** The file is compacted when it would grow beyond this number of lines. */
+    private static final long MAX_LINES = 2L * EventLog.MAX_NOTES;
+
+    /** Nothing is written below this much free space, which is reserved for the more important heal journal. */
     private static final long MIN_FREE_BYTES = 2 << 20;
 
     private final Path directory;
     private final StateFolder folder;
     private List<Note> saved = List.of();
-    private long lines;
+    private long lineCount;
     private boolean failing;
 
     NoteFile(Path directory) {
@@ -35,17 +41,18 @@ final class NoteFile {
         this.folder = StateFolder.in(directory);
     }
 
+    /** Reads the stored entries, skipping lines that cannot be parsed. */
     List<Note> load() {
         try {
             String text =
                     new String(Objects.requireNonNullElse(folder.read(NAME), new byte[0]), StandardCharsets.UTF_8);
-            lines = text.lines().count();
+            lineCount = text.lines().count();
             saved = text.lines()
-                    .limit(2L * EventLog.MAX_NOTES)
+                    .limit(MAX_LINES)
                     .flatMap(line -> parse(line).stream())
                     .toList();
         } catch (IOException e) {
-            fail(e);
+            onFailure(e);
         }
         return saved;
     }
@@ -54,38 +61,41 @@ final class NoteFile {
         try {
             return Optional.of(JsonCodec.read(line, Note.class));
         } catch (IOException e) {
-            // A power loss can tear a line.
+            // A power loss can leave a partly written line.
             return Optional.empty();
         }
     }
 
-    /** Appends what is new. Now and then it writes the file anew, without the notes that were dropped. */
-    void save(List<Note> all) {
-        List<Note> fresh = new ArrayList<>(all);
-        fresh.removeAll(new HashSet<>(saved));
+    /**
+     * Appends the entries that are not yet stored. Rewrites the whole file if it is too long or an earlier access
+     * failed.
+     */
+    void save(List<Note> entries) {
+        List<Note> unsaved = new ArrayList<>(entries);
+        unsaved.removeAll(new HashSet<>(saved));
         try {
             if (Files.exists(directory) && directory.toFile().getFreeSpace() < MIN_FREE_BYTES) {
                 throw new IOException("the disk is full");
             }
-            if (failing || lines + fresh.size() > 2L * EventLog.MAX_NOTES) {
-                folder.replace(NAME, (text(all) + "\n").getBytes(StandardCharsets.UTF_8));
-                lines = all.size();
-            } else if (!fresh.isEmpty()) {
-                folder.append(NAME, text(fresh));
-                lines += fresh.size();
+            if (failing || lineCount + unsaved.size() > MAX_LINES) {
+                folder.replace(NAME, (toJsonLines(entries) + "\n").getBytes(StandardCharsets.UTF_8));
+                lineCount = entries.size();
+            } else if (!unsaved.isEmpty()) {
+                folder.append(NAME, toJsonLines(unsaved));
+                lineCount += unsaved.size();
             }
-            saved = all;
+            saved = entries;
             failing = false;
         } catch (IOException e) {
-            fail(e);
+            onFailure(e);
         }
     }
 
-    private static String text(List<Note> notes) {
-        return notes.stream().map(JsonCodec::verbatim).collect(Collectors.joining("\n"));
+    private static String toJsonLines(List<Note> entries) {
+        return entries.stream().map(JsonCodec::verbatim).collect(Collectors.joining("\n"));
     }
 
-    private void fail(IOException e) {
+    private void onFailure(IOException e) {
         if (!failing) {
             LOG.warn("The history is not kept in {}: {}", folder.pathOf(NAME), StateFolder.explain(e));
         }

@@ -17,122 +17,145 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
-/** Compares each snapshot with the event log and returns the new events, so a restart repeats nothing. Pure. */
+/**
+ * Compares each {@link HostSnapshot} with the event log and returns the events that are new: problems that have
+ * started or ended, and operations that the healer has run. Problem changes are debounced. Because the
+ * comparison is with the log, a restarted agent records nothing twice. This class does no I/O.
+ */
 final class Observer {
     /** Grace period after a restart, before open problems count as resolved. */
     private static final Duration RESTART_GRACE = Duration.ofSeconds(90);
 
-    /** The notes of older calls may have been dropped. */
-    private static final Duration CALL_IS_NEWS = Duration.ofHours(1);
+    /** Older operations are ignored, because their entries may have been evicted from the log. */
+    private static final Duration MAX_OPERATION_AGE = Duration.ofHours(1);
 
     private final Moment started;
-    private final Set<String> begunInThisRun = new HashSet<>();
-    private Map<Pending, Moment> pending = Map.of();
-    private Set<String> calls = Set.of();
+    private final Set<String> keysRecordedInThisRun = new HashSet<>();
+    private Map<PendingChange, Moment> pendingSince = Map.of();
+    private Set<String> recordedOperationKeys = Set.of();
 
-    private record Pending(Fact.Step step, String key, boolean silent) {}
+    /** Identifies a change that is being debounced. A {@code hidden} change has no text for the history. */
+    private record PendingChange(Fact.Step step, String key, boolean hidden) {}
 
     Observer(Moment started) {
         this.started = started;
     }
 
-    /** {@return what is new} */
+    /** Returns the events that the snapshot shows and that the timeline does not have yet. */
     List<Fact> look(HostSnapshot snapshot, Timeline timeline) {
-        List<Fact> facts = new ArrayList<>();
-        Map<Pending, Moment> waiting = new HashMap<>();
-        Map<String, Note> open = timeline.openOn(snapshot.self());
-        begunInThisRun.retainAll(open.keySet());
-        for (ProblemDetector.Change change : ProblemDetector.changes(snapshot.withoutNewcomers(timeline), open)) {
-            Fact fact = change.fact();
-            Pending id = new Pending(fact.step(), fact.key(), fact.text().isEmpty());
-            Moment since = pending.getOrDefault(id, snapshot.now());
+        List<Fact> events = new ArrayList<>();
+        Map<PendingChange, Moment> stillPending = new HashMap<>();
+        Map<String, Note> openProblems = timeline.openOn(snapshot.self());
+        keysRecordedInThisRun.retainAll(openProblems.keySet());
+        for (ProblemDetector.Change change :
+                ProblemDetector.changes(snapshot.withoutNewcomers(timeline), openProblems)) {
+            Fact event = change.fact();
+            PendingChange id =
+                    new PendingChange(event.step(), event.key(), event.text().isEmpty());
+            Moment since = pendingSince.getOrDefault(id, snapshot.now());
             if (since.isWithin(change.hold(), snapshot.now()) || mayBeFoundAgain(change, snapshot.now())) {
-                waiting.put(id, since);
+                stillPending.put(id, since);
             } else {
-                facts.add(fact.age().isZero() ? fact.olderBy(snapshot.now().since(since)) : fact);
-                begunInThisRun.add(fact.key());
+                events.add(event.age().isZero() ? event.olderBy(snapshot.now().since(since)) : event);
+                keysRecordedInThisRun.add(event.key());
             }
         }
-        pending = waiting;
-        snapshot.world().ifPresent(world -> facts.addAll(newCalls(snapshot, world, timeline)));
-        return facts;
+        pendingSince = stillPending;
+        snapshot.world().ifPresent(world -> events.addAll(findNewOperations(snapshot, world, timeline)));
+        return events;
     }
 
+    /**
+     * Returns whether a problem of the previous run may seem resolved only because this run has not detected it yet.
+     */
     private boolean mayBeFoundAgain(ProblemDetector.Change change, Moment now) {
         return change.fact().step() == Fact.Step.ENDS
                 && !change.hold().isZero()
-                && !begunInThisRun.contains(change.fact().key())
+                && !keysRecordedInThisRun.contains(change.fact().key())
                 && started.isWithin(RESTART_GRACE, now);
     }
 
-    /** They come from the journal, which also has the call during which the last run died. */
-    private List<Fact> newCalls(HostSnapshot snapshot, World world, Timeline timeline) {
-        List<Fact> facts = new ArrayList<>();
-        Set<String> recent = new HashSet<>();
+    /** Returns events for the new operations in the heal journal, including one that a crash has interrupted. */
+    private List<Fact> findNewOperations(HostSnapshot snapshot, World world, Timeline timeline) {
+        List<Fact> events = new ArrayList<>();
+        Set<String> recentKeys = new HashSet<>();
         for (History.Entry entry : world.history().entries()) {
-            if (!entry.wasMade() || !entry.ended().isWithin(CALL_IS_NEWS, snapshot.now())) {
+            if (!entry.wasMade() || !entry.ended().isWithin(MAX_OPERATION_AGE, snapshot.now())) {
                 continue;
             }
             String key = entry.action().label() + "/" + Long.toHexString(entry.id());
-            recent.add(key);
+            recentKeys.add(key);
             if (isNew(key, timeline)) {
-                facts.add(new Fact(
-                        Fact.Step.HAPPENS,
-                        entry.action() == Action.FORCE ? Event.Kind.FORCED : Event.Kind.ACTED,
-                        key,
-                        sentence(snapshot.self(), entry, world),
-                        snapshot.now().since(entry.begun())));
-                if (entry.call() instanceof Call.Force force && force.hasUnnamedVolumes()) {
-                    facts.add(new Fact(
-                            Fact.Step.HAPPENS,
-                            Event.Kind.ACTED,
-                            key + "/volumes",
-                            snapshot.self()
-                                    + " keeps its tasks' old unnamed volumes in stopped containers. List them with docker ps -a -f label="
-                                    + ServiceGateway.KEPT_LABEL + "; that label has the command that deletes them",
-                            snapshot.now().since(entry.begun())));
-                }
+                events.addAll(toEvents(entry, key, snapshot, world));
             }
-            for (Call.Tie tie : pinnedByWatchdog(entry, world)) {
-                String pinKey = key + "/" + tie.serviceId();
-                recent.add(pinKey);
+            for (Call.Tie pin : findWatchdogPins(entry, world)) {
+                String pinKey = key + "/" + pin.serviceId();
+                recentKeys.add(pinKey);
                 if (isNew(pinKey, timeline)) {
-                    facts.add(new Fact(
-                            Fact.Step.HAPPENS,
-                            Event.Kind.ACTED,
-                            pinKey,
-                            snapshot.self() + " pins " + Call.Tie.text(List.of(tie)) + ": "
-                                    + Reason.KEEP_WITH_DATA.text(),
-                            snapshot.now().since(entry.ended())));
+                    String text = snapshot.self() + " pins " + Call.Tie.text(List.of(pin)) + ": "
+                            + Reason.KEEP_WITH_DATA.text();
+                    Duration age = snapshot.now().since(entry.ended());
+                    events.add(new Fact(Fact.Step.HAPPENS, Event.Kind.ACTED, pinKey, text, age));
                 }
             }
         }
-        calls = recent;
-        return facts;
+        recordedOperationKeys = recentKeys;
+        return events;
+    }
+
+    private static List<Fact> toEvents(History.Entry entry, String key, HostSnapshot snapshot, World world) {
+        Event.Kind kind = entry.action() == Action.FORCE ? Event.Kind.FORCED : Event.Kind.ACTED;
+        Duration age = snapshot.now().since(entry.begun());
+        Fact event = new Fact(Fact.Step.HAPPENS, kind, key, describeEntry(snapshot.self(), entry, world), age);
+        if (entry.call() instanceof Call.Force force && force.hasUnnamedVolumes()) {
+            String text = snapshot.self()
+                    + " keeps its tasks' old unnamed volumes in stopped containers. List them with docker ps -a -f label="
+                    + ServiceGateway.KEPT_LABEL + "; that label has the command that deletes them";
+            return List.of(event, new Fact(Fact.Step.HAPPENS, Event.Kind.ACTED, key + "/volumes", text, age));
+        }
+        return List.of(event);
     }
 
     private boolean isNew(String key, Timeline timeline) {
-        return !calls.contains(key)
-                && timeline.notes().stream().noneMatch(note -> note.fact().key().equals(key));
+        return !recordedOperationKeys.contains(key)
+                && timeline.notes().stream()
+                        .noneMatch(entry -> entry.fact().key().equals(key));
     }
 
-    /** The watchdog writes no journal. Its pins are those of a force that exist without a call of the agent. */
-    private static List<Call.Tie> pinnedByWatchdog(History.Entry entry, World world) {
+    /**
+     * Returns the pins (placement constraints that keep a service on its data's node) that the watchdog process has
+     * added after a forced new cluster. The watchdog writes no journal, so these are the planned pins that exist
+     * although the agent has not added them.
+     */
+    private static List<Call.Tie> findWatchdogPins(History.Entry entry, World world) {
         if (!(entry.call() instanceof Call.Force force)
                 || !entry.ended().isWithin(AlertHistory.AFTER_FORCE, world.now())) {
             return List.of();
         }
         return force.pins().stream()
-                .filter(tie -> world.memory().tasks().services().stream()
-                        .map(TaskMap.Service::spec)
-                        .anyMatch(spec -> spec.id().equals(tie.serviceId()) && spec.isPinned()))
-                .filter(tie -> world.history().after(entry).entries().stream()
-                        .noneMatch(later -> later.result() != Result.FAILURE
-                                && later.call() instanceof Call.Pin pin
-                                && pin.ties().contains(tie)))
+                .filter(pin -> findService(pin.serviceId(), world)
+                        .filter(SwarmService::isPinned)
+                        .isPresent())
+                .filter(pin -> !wasAddedByAgent(pin, world.history().after(entry)))
                 .toList();
+    }
+
+    private static boolean wasAddedByAgent(Call.Tie pin, History history) {
+        return history.entries().stream()
+                .anyMatch(entry -> entry.result() != Result.FAILURE
+                        && entry.call() instanceof Call.Pin operation
+                        && operation.ties().contains(pin));
+    }
+
+    private static Optional<SwarmService> findService(String id, World world) {
+        return world.memory().tasks().services().stream()
+                .map(TaskMap.Service::spec)
+                .filter(spec -> spec.id().equals(id))
+                .findFirst();
     }
 
     private static String containerName(String id, World world) {
@@ -144,14 +167,15 @@ final class Observer {
                 .orElse("%.12s".formatted(id));
     }
 
-    private static String sentence(String self, History.Entry entry, World world) {
-        String deed = deed(entry.call(), world);
-        // The last steps of a procedure are tried again at once. One that keeps failing ends in a refusal.
-        if (deed.isEmpty()
+    /** Returns the history's sentence for a journal entry. An empty text hides the event. */
+    private static String describeEntry(String self, History.Entry entry, World world) {
+        String description = describeOperation(entry.call(), world);
+        // The final steps of a repair are retried at once, and a lasting failure is reported as a refusal.
+        if (description.isEmpty()
                 || (entry.result() == Result.FAILURE && entry.action().step() == Action.Step.FINISHES)) {
             return "";
         }
-        return self + " " + deed
+        return self + " " + description
                 + switch (entry.result()) {
                     case FAILURE -> ", but the call fails: " + entry.answer();
                     case UNKNOWN -> "; the agent ends before it learns the result";
@@ -159,10 +183,10 @@ final class Observer {
                 };
     }
 
-    private static String deed(Call call, World world) {
-        String subject = call.subject();
+    private static String describeOperation(Call operation, World world) {
+        String subject = operation.subject();
         String node = world.memory().tasks().host(subject);
-        return switch (call) {
+        return switch (operation) {
             case Call.Force force ->
                 "forces a new cluster, which restarts its tasks"
                         + (force.pins().isEmpty() ? "" : " and needs pins for " + Call.Tie.text(force.pins()));
@@ -171,12 +195,7 @@ final class Observer {
             case Call.StartContainer _ -> "starts the container " + containerName(subject, world);
             case Call.StartService _ ->
                 "starts the service "
-                        + world.memory().tasks().services().stream()
-                                .map(TaskMap.Service::spec)
-                                .filter(spec -> spec.id().equals(subject))
-                                .map(SwarmService::name)
-                                .findFirst()
-                                .orElse(subject);
+                        + findService(subject, world).map(SwarmService::name).orElse(subject);
             case Call.RemoveLink _ -> "removes the link " + subject;
             case Call.Reconnect _ -> "resets its connection to " + subject;
             case Call.Leave _ -> "leaves the Swarm";
@@ -186,12 +205,9 @@ final class Observer {
             case Call.Pin pin -> "pins " + Call.Tie.text(pin.ties());
             case Call.Unpin unpin -> "unpins " + Call.Tie.text(unpin.ties());
             case Call.Drain drain ->
-                "drains "
-                        + String.join(
-                                ", ",
-                                drain.nodeIds().stream()
-                                        .map(world.memory().tasks()::host)
-                                        .toList());
+                drain.nodeIds().stream()
+                        .map(world.memory().tasks()::host)
+                        .collect(Collectors.joining(", ", "drains ", ""));
             case Call.Activate _ -> "makes the node " + node + " active again";
             case Call.Snapshot _, Call.AbortJoin _, Call.Label _, Call.Attach _, Call.EndRejoin _ -> "";
         };

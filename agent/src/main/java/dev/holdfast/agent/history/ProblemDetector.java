@@ -17,6 +17,7 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.Engine;
 import dev.holdfast.swarm.core.world.History;
@@ -35,30 +36,44 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Finds the problems that begin or end in a snapshot, and says how long each change must last before it is recorded. Pure. */
+/**
+ * Compares a {@link HostSnapshot} with the problems that are open in the history, and finds those that have
+ * started or ended: lost hosts, a lost quorum, stopped services, and {@link Finding}s. Each change comes with a
+ * debounce time, which {@link Observer} applies. A <em>force</em> is
+ * {@code docker swarm init --force-new-cluster}.
+ */
 final class ProblemDetector {
-    private static final String QUORUM = "quorum";
-    private static final String MANAGERS = "managers";
+    private static final String QUORUM_KEY = "quorum";
+    private static final String MANAGERS_KEY = "managers";
 
-    /** Until the next look. */
-    private static final Duration BRIEFLY = Duration.ofSeconds(4);
+    /** An event with this text opens or closes a problem without appearing in the history. */
+    private static final String HIDDEN = "";
 
-    /** Longer than the pause of the checks after a node has come or gone. */
-    private static final Duration A_WHILE = Duration.ofSeconds(19);
+    /** Snapshots are five seconds apart, so this debounce requires one confirming snapshot. */
+    private static final Duration SHORT_DEBOUNCE = Duration.ofSeconds(4);
 
-    /** Longer than a usual deployment or election, and than the time between two comparisons of the hosts. */
-    private static final Duration LONG = Duration.ofSeconds(44);
+    /** Outlasts the pause in the service checks after a node has joined or left. */
+    private static final Duration MEDIUM_DEBOUNCE = Duration.ofSeconds(19);
 
-    /** Tasks that are missing later are not put down to a lost host. */
-    private static final Duration BLAME = Duration.ofMinutes(5);
+    /** Outlasts a typical deployment or Raft election, and the interval between two polls of the other hosts. */
+    private static final Duration LONG_DEBOUNCE = Duration.ofSeconds(44);
 
-    /** Each service can cause one of these. */
-    private static final Set<Kind> LIMITED = EnumSet.of(Kind.ERROR, Kind.TO_DO);
+    /** A finished force still counts as current for this long, so that at least one snapshot includes it. */
+    private static final Duration RECENT_FORCE = Duration.ofSeconds(8);
 
-    private static final int MAX_OF_A_KIND = 20;
+    /** Tasks that go missing within this time after the loss of a host are attributed to that loss. */
+    private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(5);
 
-    /** Only a leader shows these, and they come and go with ordinary changes. */
-    private static final Set<Code> FROM_LEADER = EnumSet.of(
+    /** The kinds whose number of open problems is capped, because every service can cause one. */
+    private static final Set<Kind> CAPPED_KINDS = EnumSet.of(Kind.ERROR, Kind.TO_DO);
+
+    private static final int MAX_OPEN_PER_KIND = 20;
+
+    /**
+     * Findings that can only be detected while the Swarm has a leader, and that also occur briefly in normal
+     * operation.
+     */
+    private static final Set<Code> LEADER_ONLY_CODES = EnumSet.of(
             Code.NODE_DOWN,
             Code.NETWORK_BROKEN,
             Code.SERVICE_UNREACHED,
@@ -66,294 +81,362 @@ final class ProblemDetector {
             Code.WAITS_FOR_HOST,
             Code.DATA_LEFT_BEHIND);
 
-    /** A beginning or an end, which counts once it has been seen for {@code hold}. */
+    /** The start or end of a problem, which is recorded once it has persisted for the debounce time. */
     record Change(Fact fact, Duration hold) {}
 
     private final HostSnapshot snapshot;
     private final String self;
-    private final Map<String, Note> open;
-    private final List<String> silent;
-    private final Map<String, Change> seen = new LinkedHashMap<>();
+    private final Map<String, Note> openProblems;
+    private final List<String> unreachableHosts;
+    private final Map<String, Change> currentProblems = new LinkedHashMap<>();
 
-    private ProblemDetector(HostSnapshot snapshot, Map<String, Note> open) {
+    private ProblemDetector(HostSnapshot snapshot, Map<String, Note> openProblems) {
         this.snapshot = snapshot;
         this.self = snapshot.self();
-        this.open = open;
-        this.silent = snapshot.silent();
+        this.openProblems = openProblems;
+        this.unreachableHosts = snapshot.silent();
     }
 
-    /** {@return how the snapshot differs from the problems that are {@code open} in the history} */
-    static List<Change> changes(HostSnapshot snapshot, Map<String, Note> open) {
-        ProblemDetector now = new ProblemDetector(snapshot, open);
-        now.hosts();
-        snapshot.round().ifPresent(now::swarm);
-        snapshot.findings().forEach(now::finding);
+    /** Returns the problems that have started or ended, given the problems that are open in the history, by key. */
+    static List<Change> changes(HostSnapshot snapshot, Map<String, Note> openProblems) {
+        ProblemDetector detector = new ProblemDetector(snapshot, openProblems);
+        detector.detectLostHosts();
+        snapshot.round().ifPresent(detector::detectSwarmProblems);
+        snapshot.findings().forEach(detector::addFinding);
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
-        open.values().forEach(note -> counts.merge(note.fact().kind(), 1, Integer::sum));
+        openProblems.values().forEach(entry -> counts.merge(entry.fact().kind(), 1, Integer::sum));
         List<Change> changes = new ArrayList<>();
-        for (Change change : now.seen.values()) {
+        for (Change change : detector.currentProblems.values()) {
             Kind kind = change.fact().kind();
-            if (!open.containsKey(change.fact().key())
-                    && (!LIMITED.contains(kind) || counts.merge(kind, 1, Integer::sum) <= MAX_OF_A_KIND)) {
+            if (openProblems.containsKey(change.fact().key())) {
+                continue;
+            }
+            boolean overLimit = CAPPED_KINDS.contains(kind) && counts.merge(kind, 1, Integer::sum) > MAX_OPEN_PER_KIND;
+            if (!overLimit) {
                 changes.add(change);
             }
         }
-        open.values().stream()
+        openProblems.values().stream()
                 .map(Note::fact)
-                .filter(began -> !now.seen.containsKey(began.key()))
-                .forEach(began -> now.end(began).ifPresent(changes::add));
+                .filter(start -> !detector.currentProblems.containsKey(start.key()))
+                .forEach(start -> detector.findEnd(start).ifPresent(changes::add));
         return changes;
     }
 
-    private void see(Kind kind, String key, String text, Duration age, Duration hold) {
-        Fact fact = new Fact(Fact.Step.BEGINS, kind, key, text, age);
-        seen.putIfAbsent(fact.key(), new Change(fact, hold));
+    private void addProblem(Kind kind, String key, String text, Duration age, Duration debounce) {
+        Fact event = new Fact(Fact.Step.BEGINS, kind, key, text, age);
+        currentProblems.putIfAbsent(event.key(), new Change(event, debounce));
     }
 
-    private void hosts() {
-        // One of a pair can tell that the fault is its own only by its link.
-        if ((silent.size() > 1 || (snapshot.linkDown() && !silent.isEmpty()))
-                && silent.equals(snapshot.members())
-                && silent.stream().noneMatch(host -> open.containsKey(Fact.HOST + host))) {
-            lose(
-                    Fact.ALONE + self,
-                    silent.getFirst(),
-                    self + " has lost contact with all other hosts (" + Excerpt.join(", ", silent)
-                            + "): they are down, or it is cut off");
+    private void detectLostHosts() {
+        if (hasLostAllHostsAtOnce()) {
+            String text = self + " has lost contact with all other hosts (" + Excerpt.join(", ", unreachableHosts)
+                    + "): they are down, or it is cut off";
+            addLostHost(Fact.ALONE + self, unreachableHosts.getFirst(), text);
             return;
         }
-        for (String host : silent) {
-            lose(
-                    Fact.HOST + host,
-                    host,
-                    host
-                            + (hasLeft(host)
-                                    ? " is away: its agent was stopped"
-                                    : " is lost: " + self + " hears nothing from it"));
+        for (String host : unreachableHosts) {
+            String state = wasStopped(host)
+                    ? " is away: its agent was stopped"
+                    : " is lost: " + self + " hears nothing from it";
+            addLostHost(Fact.HOST + host, host, host + state);
         }
     }
 
-    /** An upgrade is no news. And after a start or a cut, the hosts are heard one by one: slowly, while they boot. */
-    private void lose(String key, String host, String text) {
-        boolean justLost = snapshot.silence(host)
-                .filter(time -> time.compareTo(A_WHILE) < 0)
+    private boolean hasLostAllHostsAtOnce() {
+        // In a cluster of two, only a link that is down suggests that the fault is on this side.
+        boolean mayBeIsolated = unreachableHosts.size() > 1 || (snapshot.linkDown() && !unreachableHosts.isEmpty());
+        return mayBeIsolated
+                && unreachableHosts.equals(snapshot.members())
+                && unreachableHosts.stream().noneMatch(host -> openProblems.containsKey(Fact.HOST + host));
+    }
+
+    private void addLostHost(String key, String host, String text) {
+        if (wasStopped(host)) {
+            // The debounce hides a quick restart of the agent, as in an upgrade.
+            addProblem(Kind.HOST_LOST, key, text, Duration.ZERO, MEDIUM_DEBOUNCE);
+            return;
+        }
+        // After a start or a partition, hosts reconnect one by one, so a host without a recent report gets more time.
+        Optional<Duration> sinceLastReport = snapshot.silence(host);
+        boolean justLost = sinceLastReport
+                .filter(time -> time.compareTo(MEDIUM_DEBOUNCE) < 0)
                 .isPresent();
-        see(
+        addProblem(
                 Kind.HOST_LOST,
                 key,
                 text,
-                hasLeft(host) ? Duration.ZERO : snapshot.silence(host).orElse(Duration.ZERO),
-                hasLeft(host) ? A_WHILE : justLost ? BRIEFLY : LONG);
+                sinceLastReport.orElse(Duration.ZERO),
+                justLost ? SHORT_DEBOUNCE : LONG_DEBOUNCE);
     }
 
-    private boolean hasLeft(String host) {
+    private boolean wasStopped(String host) {
         return snapshot.hosts().named(host).map(Hosts.Host::left).isPresent();
     }
 
-    private void swarm(Round round) {
+    private void detectSwarmProblems(Round round) {
         World world = round.world();
         Timed<Engine.Reading> poll = world.engine().poll();
-        Optional<History.Entry> force = world.history()
-                .running()
-                .filter(entry -> entry.action() == Action.FORCE)
-                .or(() -> world.history()
-                        .last(Action.FORCE)
-                        .filter(entry -> entry.result() != Result.FAILURE
-                                && entry.ended().isWithin(BRIEFLY.multipliedBy(2), snapshot.now())));
+        Optional<History.Entry> force = findCurrentForce(world.history());
         if (poll != null && world.engine().is(SwarmState.NO_LEADER) && snapshot.isBlind()) {
-            // A host that returns has an old view, until it hears the one that has healed.
-            boolean heardAll =
-                    silent.stream().allMatch(host -> snapshot.silence(host).isPresent());
-            Duration hold = force.isPresent() ? Duration.ZERO : heardAll ? BRIEFLY : A_WHILE;
-            // Docker takes up to 45 s to notice the loss of a host.
-            Duration noticed = snapshot.now().since(poll.since());
-            Duration age = losses().filter(time ->
-                            time.compareTo(noticed) > 0 && time.minus(noticed).toMinutes() < 1)
-                    .min(Comparator.naturalOrder())
-                    .orElse(noticed);
-            see(Kind.QUORUM_LOST, QUORUM, "the Swarm has lost its quorum, as far as " + self + " can see", age, hold);
-            refusal(round.plan(Rules.FORCE));
-            // A host that is cut off would miss all that runs elsewhere.
-            if (world.settings().heal().effectiveWitnesses().stream().allMatch(witness -> answers(witness, world))) {
-                lack(
-                        Outage.of(world, world.engine().leaderSeen()).missing(),
-                        sinceLoss().orElse(snapshot.now().since(world.engine().leaderSeen())),
-                        hold);
-            }
-        } else if (!silent.isEmpty() && !world.nodes().stream().allMatch(SwarmNode::isReady)) {
-            sinceLoss()
-                    .ifPresent(age -> ServiceHealth.of(world)
-                            .ifPresent(health -> lack(
-                                    health.faults().stream()
-                                            .filter(fault ->
-                                                    fault.countsTasks() && fault.state() == CheckResult.State.FAILED)
-                                            .map(CheckResult::service)
-                                            .toList(),
-                                    age,
-                                    Duration.ZERO)));
+            addLostQuorum(
+                    round, snapshot.now().since(poll.since()), force.isPresent() ? Duration.ZERO : quorumDebounce());
+        } else if (!unreachableHosts.isEmpty() && !world.nodes().stream().allMatch(SwarmNode::isReady)) {
+            timeSinceFirstLoss()
+                    .ifPresent(age -> addServiceOutage(findServicesWithMissingTasks(world), age, Duration.ZERO));
         }
-        // The force has its own line. Only the end of what it costs gets another.
-        force.ifPresent(entry -> see(Kind.FORCED, MANAGERS, "", snapshot.now().since(entry.begun()), Duration.ZERO));
-        force.filter(entry -> !entry.call().tasks().isEmpty())
-                .ifPresent(entry -> see(
-                        Kind.SERVICES_DOWN, Fact.SERVICES, "", snapshot.now().since(entry.begun()), Duration.ZERO));
+        force.ifPresent(this::addEffectsOfForce);
     }
 
-    private static boolean answers(Witness witness, World world) {
+    private Optional<History.Entry> findCurrentForce(History history) {
+        Optional<History.Entry> justFinished = history.last(Action.FORCE)
+                .filter(entry ->
+                        entry.result() != Result.FAILURE && entry.ended().isWithin(RECENT_FORCE, snapshot.now()));
+        return history.running().filter(entry -> entry.action() == Action.FORCE).or(() -> justFinished);
+    }
+
+    /** Allows more time on a host that has just started: a host that has not reported yet may have healed the Swarm. */
+    private Duration quorumDebounce() {
+        boolean allHaveReported = unreachableHosts.stream()
+                .allMatch(host -> snapshot.silence(host).isPresent());
+        return allHaveReported ? SHORT_DEBOUNCE : MEDIUM_DEBOUNCE;
+    }
+
+    private void addLostQuorum(Round round, Duration leaderlessFor, Duration debounce) {
+        World world = round.world();
+        // Docker takes up to 45 s to notice a lost manager, so the event is backdated to a loss in the minute before.
+        Duration age = recentLossAges()
+                .filter(time -> time.compareTo(leaderlessFor) > 0
+                        && time.minus(leaderlessFor).toMinutes() < 1)
+                .min(Comparator.naturalOrder())
+                .orElse(leaderlessFor);
+        addProblem(
+                Kind.QUORUM_LOST,
+                QUORUM_KEY,
+                "the Swarm has lost its quorum, as far as " + self + " can see",
+                age,
+                debounce);
+        addHealRefusal(round.plan(Rules.FORCE));
+
+        // An isolated host would report all remote tasks as lost. Witnesses, such as the gateway, rule isolation out.
+        boolean connected =
+                world.settings().heal().effectiveWitnesses().stream().allMatch(witness -> isReachable(witness, world));
+        if (connected) {
+            Moment leaderLastSeen = world.engine().leaderSeen();
+            Duration outageAge = timeSinceFirstLoss().orElse(snapshot.now().since(leaderLastSeen));
+            addServiceOutage(Outage.of(world, leaderLastSeen).missing(), outageAge, debounce);
+        }
+    }
+
+    private static List<String> findServicesWithMissingTasks(World world) {
+        return ServiceHealth.of(world).stream()
+                .flatMap(health -> health.faults().stream())
+                .filter(fault -> fault.countsTasks() && fault.state() == CheckResult.State.FAILED)
+                .map(CheckResult::service)
+                .toList();
+    }
+
+    /** Opens hidden problems for the managers and tasks that a force removes, so that their return gets an event. */
+    private void addEffectsOfForce(History.Entry force) {
+        Duration age = snapshot.now().since(force.begun());
+        addProblem(Kind.FORCED, MANAGERS_KEY, HIDDEN, age, Duration.ZERO);
+        if (!force.call().tasks().isEmpty()) {
+            addProblem(Kind.SERVICES_DOWN, Fact.SERVICES, HIDDEN, age, Duration.ZERO);
+        }
+    }
+
+    private static boolean isReachable(Witness witness, World world) {
         return world.answer(new Question.AskWitness(witness))
                 .filter(answer -> answer.outcome() == Witness.Outcome.ANSWERED)
                 .isPresent();
     }
 
-    private Optional<Duration> sinceLoss() {
-        return losses().max(Comparator.naturalOrder());
+    private Optional<Duration> timeSinceFirstLoss() {
+        return recentLossAges().max(Comparator.naturalOrder());
     }
 
-    /** {@return how long ago each host was lost, if lately} It dies up to a second after its last report. */
-    private Stream<Duration> losses() {
-        return silent.stream()
+    /**
+     * Returns how long ago each recently lost host failed, assuming that it ran for a second after its last report.
+     */
+    private Stream<Duration> recentLossAges() {
+        return unreachableHosts.stream()
                 .flatMap(host -> snapshot.silence(host).stream())
-                .filter(time -> time.compareTo(BLAME) < 0)
+                .filter(time -> time.compareTo(LOSS_ATTRIBUTION_WINDOW) < 0)
                 .map(time -> time.minusSeconds(1));
     }
 
-    private void lack(List<String> services, Duration age, Duration hold) {
-        List<String> news = services.stream()
+    private void addServiceOutage(List<String> services, Duration age, Duration debounce) {
+        List<String> unreported = services.stream()
                 .distinct()
                 .filter(service -> !hasOwnError(service))
                 .toList();
-        if (!news.isEmpty()) {
-            see(Kind.SERVICES_DOWN, Fact.SERVICES, "services have lost tasks: " + Excerpt.join(", ", news), age, hold);
+        if (!unreported.isEmpty()) {
+            addProblem(
+                    Kind.SERVICES_DOWN,
+                    Fact.SERVICES,
+                    "services have lost tasks: " + Excerpt.join(", ", unreported),
+                    age,
+                    debounce);
         }
     }
 
     private boolean hasOwnError(String service) {
-        return finds(Code.WAITS_FOR_HOST, service)
-                || FROM_LEADER.stream().anyMatch(code -> open.containsKey(code.label() + "/" + service));
+        return hasFinding(Code.WAITS_FOR_HOST, service)
+                || LEADER_ONLY_CODES.stream().anyMatch(code -> openProblems.containsKey(code.label() + "/" + service));
     }
 
-    private boolean finds(Code code, String service) {
+    private boolean hasFinding(Code code, String service) {
         return snapshot.findings().stream()
-                .anyMatch(found -> found.code() == code && found.subject().equals(service));
+                .anyMatch(finding -> finding.code() == code && finding.subject().equals(service));
     }
 
-    private void refusal(Plan plan) {
+    private void addHealRefusal(Plan plan) {
         String key = "heal/" + plan.reasonLabel() + "@" + self;
         switch (plan) {
             case Plan.Refuse _ ->
-                see(Kind.REFUSED, key, self + " does not heal the Swarm: " + plan.withLabel(), Duration.ZERO, BRIEFLY);
+                addProblem(
+                        Kind.REFUSED,
+                        key,
+                        self + " does not heal the Swarm: " + plan.withLabel(),
+                        Duration.ZERO,
+                        SHORT_DEBOUNCE);
             case Plan.Would _ ->
-                see(
+                addProblem(
                         Kind.REFUSED,
                         key,
                         self + " would heal the Swarm, but its policy is observe",
                         Duration.ZERO,
-                        BRIEFLY);
+                        SHORT_DEBOUNCE);
             case Plan.Wait _
             when plan.reason() != Reason.HOLD && plan.reason() != Reason.STALE_EVIDENCE ->
-                see(
+                addProblem(
                         Kind.REFUSED,
                         key,
                         self + " does not heal the Swarm yet: " + plan.withLabel(),
                         Duration.ZERO,
-                        A_WHILE);
+                        MEDIUM_DEBOUNCE);
             default -> {}
         }
     }
 
-    private void finding(Finding found) {
-        Code code = found.code();
+    private void addFinding(Finding finding) {
+        Code code = finding.code();
         Kind kind = switch (code) {
             case FORCED_BY_OTHERS, QUORUM_OVERRULED -> Kind.FORCED;
             case REPAIR_REFUSED -> Kind.REFUSED;
             default -> code.severity() == Code.Severity.ERROR ? Kind.ERROR : Kind.TO_DO;
         };
-        // The hosts share their settings, so they tend to have the same thing to do.
-        String key = kind == Kind.TO_DO ? code.label() + "/" + found.subject() : found.key();
-        boolean explained = hasOtherLine(found) || (kind == Kind.TO_DO && (!silent.isEmpty() || snapshot.isBlind()));
-        if (explained && !open.containsKey(key)) {
+        // The hosts share their settings and so tend to have the same warnings. Their key therefore omits the host.
+        String key = kind == Kind.TO_DO ? code.label() + "/" + finding.subject() : finding.key();
+        boolean warningDuringOutage = kind == Kind.TO_DO && (!unreachableHosts.isEmpty() || snapshot.isBlind());
+        if ((isCoveredByOtherEvent(finding) || warningDuringOutage) && !openProblems.containsKey(key)) {
             return;
         }
         String text = code == Code.SWARM_NO_LEADER
                 ? self + " has no contact with a leader of the Swarm"
-                : Layout.sentence(found);
-        // Swarm is slow to call a node down. If the history has the outage already, the wait counts from that.
-        Duration age = code == Code.WAITS_FOR_HOST && !open.containsKey(Fact.SERVICES)
-                ? sinceLoss().orElse(Duration.ZERO)
+                : Layout.sentence(finding);
+        // Swarm is slow to mark a node as down, so backdate the wait to the loss, unless an open outage covers that
+        // time.
+        Duration age = code == Code.WAITS_FOR_HOST && !openProblems.containsKey(Fact.SERVICES)
+                ? timeSinceFirstLoss().orElse(Duration.ZERO)
                 : Duration.ZERO;
-        see(kind, key, text + " [" + code.label() + "]", age, kind == Kind.TO_DO ? LONG : hold(found));
+        addProblem(
+                kind,
+                key,
+                text + " [" + code.label() + "]",
+                age,
+                kind == Kind.TO_DO ? LONG_DEBOUNCE : debounceFor(finding));
     }
 
-    private static Duration hold(Finding found) {
-        return switch (found.code()) {
-            case DOCKER_DOWN, WAITS_FOR_HOST -> A_WHILE;
-            case SWARM_NO_LEADER -> LONG;
-            default -> FROM_LEADER.contains(found.code()) || found.host().isEmpty() ? LONG : BRIEFLY;
+    private static Duration debounceFor(Finding finding) {
+        return switch (finding.code()) {
+            case DOCKER_DOWN, WAITS_FOR_HOST -> MEDIUM_DEBOUNCE;
+            case SWARM_NO_LEADER -> LONG_DEBOUNCE;
+            default ->
+                LEADER_ONLY_CODES.contains(finding.code()) || finding.host().isEmpty() ? LONG_DEBOUNCE : SHORT_DEBOUNCE;
         };
     }
 
-    private boolean hasOtherLine(Finding found) {
-        return switch (found.code()) {
+    private boolean isCoveredByOtherEvent(Finding finding) {
+        return switch (finding.code()) {
             case HOST_SILENT -> true;
-            case SWARM_NO_LEADER -> open.containsKey(QUORUM);
-            case NODE_DOWN -> !silent.isEmpty() || snapshot.anotherReports(SwarmState.DOCKER_DOWN);
-            case SERVICES_NOT_WHOLE -> finds(Code.WAITS_FOR_HOST, found.subject());
+            case SWARM_NO_LEADER -> openProblems.containsKey(QUORUM_KEY);
+            case NODE_DOWN -> !unreachableHosts.isEmpty() || snapshot.anotherReports(SwarmState.DOCKER_DOWN);
+            case SERVICES_NOT_WHOLE -> hasFinding(Code.WAITS_FOR_HOST, finding.subject());
             default -> false;
         };
     }
 
-    /** {@return the end of a problem that is not seen; empty if this host can't tell} */
-    private Optional<Change> end(Fact began) {
-        String key = began.key();
-        String subject = key.substring(key.indexOf('/') + 1);
-        String label = key.replaceFirst("/.*", "");
-        return switch (began.kind()) {
-            case HOST_LOST -> {
-                if (key.startsWith(Fact.ALONE)) {
-                    yield over(
-                            Kind.HOST_BACK,
-                            key,
-                            silent.equals(snapshot.members()) ? "" : self + " hears other hosts again",
-                            // An agent that starts knows no members until its channel is open.
-                            snapshot.members().isEmpty() ? A_WHILE : Duration.ZERO);
-                }
-                yield snapshot.members().contains(subject)
-                        ? over(Kind.HOST_BACK, key, subject + " is back", Duration.ZERO)
-                        : over(Kind.HOST_BACK, key, "", A_WHILE);
-            }
-            case QUORUM_LOST -> {
-                boolean back = snapshot.anotherReports(SwarmState.HAS_LEADER)
-                        || snapshot.world().filter(World::hasLeader).isPresent();
-                yield snapshot.isBlind()
-                        ? Optional.empty()
-                        : over(
-                                Kind.QUORUM_BACK,
-                                key,
-                                back ? "the Swarm has a leader again, as " + self + " sees" : "",
-                                Duration.ZERO);
-            }
-            case SERVICES_DOWN -> snapshot.isBlind() ? Optional.empty() : servicesBack();
-            case FORCED -> key.equals(MANAGERS) ? managersBack() : over(Kind.FORCED, key, "", LONG);
-            case TO_DO ->
-                snapshot.isBlind()
-                        ? Optional.empty()
-                        : over(Kind.DONE, key, "the warning " + label + " is over (" + subject + ")", LONG);
-            case ERROR ->
-                (snapshot.isBlind() && FROM_LEADER.contains(began.code()))
-                                || (key.startsWith(Fact.WAITS) && finds(Code.SERVICES_NOT_WHOLE, subject))
-                        ? Optional.empty()
-                        : over(
-                                Kind.ERROR_OVER,
-                                key,
-                                key.startsWith(Fact.WAITS)
-                                        ? "the service " + subject + " no longer waits for its host"
-                                        : "the error " + label + " is over (" + subject.replace("@", " on ") + ")",
-                                A_WHILE);
-            default -> over(began.kind(), key, "", LONG);
+    /** Returns the end of an open problem that is no longer detected, or empty if its state is unknown. */
+    private Optional<Change> findEnd(Fact start) {
+        String key = start.key();
+        return switch (start.kind()) {
+            case HOST_LOST -> endHostLoss(key);
+            case QUORUM_LOST -> endQuorumLoss(key);
+            case SERVICES_DOWN -> snapshot.isBlind() ? Optional.empty() : endServiceOutage();
+            case FORCED ->
+                key.equals(MANAGERS_KEY) ? endManagerRemoval() : ended(Kind.FORCED, key, HIDDEN, LONG_DEBOUNCE);
+            case TO_DO -> endWarning(key);
+            case ERROR -> endError(key, start.code());
+            default -> ended(start.kind(), key, HIDDEN, LONG_DEBOUNCE);
         };
     }
 
-    private Optional<Change> managersBack() {
+    private Optional<Change> endHostLoss(String key) {
+        if (key.startsWith(Fact.ALONE)) {
+            String text = unreachableHosts.equals(snapshot.members()) ? HIDDEN : self + " hears other hosts again";
+            // A starting agent has no members until its peer channel is open.
+            return ended(Kind.HOST_BACK, key, text, snapshot.members().isEmpty() ? MEDIUM_DEBOUNCE : Duration.ZERO);
+        }
+        String host = subjectOf(key);
+        if (!snapshot.members().contains(host)) {
+            return ended(Kind.HOST_BACK, key, HIDDEN, MEDIUM_DEBOUNCE);
+        }
+        return ended(Kind.HOST_BACK, key, host + " is back", Duration.ZERO);
+    }
+
+    private Optional<Change> endQuorumLoss(String key) {
+        if (snapshot.isBlind()) {
+            return Optional.empty();
+        }
+        boolean hasLeader = snapshot.anotherReports(SwarmState.HAS_LEADER)
+                || snapshot.world().filter(World::hasLeader).isPresent();
+        String text = hasLeader ? "the Swarm has a leader again, as " + self + " sees" : HIDDEN;
+        return ended(Kind.QUORUM_BACK, key, text, Duration.ZERO);
+    }
+
+    private Optional<Change> endWarning(String key) {
+        if (snapshot.isBlind()) {
+            return Optional.empty();
+        }
+        return ended(
+                Kind.DONE, key, "the warning " + labelOf(key) + " is over (" + subjectOf(key) + ")", LONG_DEBOUNCE);
+    }
+
+    private Optional<Change> endError(String key, Code code) {
+        if (snapshot.isBlind() && LEADER_ONLY_CODES.contains(code)) {
+            return Optional.empty();
+        }
+        String subject = subjectOf(key);
+        if (!key.startsWith(Fact.WAITS)) {
+            String text = "the error " + labelOf(key) + " is over (" + subject.replace("@", " on ") + ")";
+            return ended(Kind.ERROR_OVER, key, text, MEDIUM_DEBOUNCE);
+        }
+        if (hasFinding(Code.SERVICES_NOT_WHOLE, subject)) {
+            return Optional.empty();
+        }
+        return ended(Kind.ERROR_OVER, key, "the service " + subject + " no longer waits for its host", MEDIUM_DEBOUNCE);
+    }
+
+    private static String labelOf(String key) {
+        return key.replaceFirst("/.*", "");
+    }
+
+    private static String subjectOf(String key) {
+        return key.substring(key.indexOf('/') + 1);
+    }
+
+    private Optional<Change> endManagerRemoval() {
         List<SwarmNode> managers = snapshot.world().stream()
                 .flatMap(world -> world.nodes().stream())
                 .filter(SwarmNode::isManagerByRole)
@@ -363,44 +446,35 @@ final class ProblemDetector {
         }
         String names = Excerpt.join(
                 ", ", managers.stream().map(SwarmNode::name).sorted().toList());
-        return over(
-                Kind.MANAGERS_BACK,
-                MANAGERS,
-                managers.size() < 2 ? "" : "all managers are back (" + names + ")",
-                A_WHILE);
+        String text = managers.size() < 2 ? HIDDEN : "all managers are back (" + names + ")";
+        return ended(Kind.MANAGERS_BACK, MANAGERS_KEY, text, MEDIUM_DEBOUNCE);
     }
 
-    private Optional<Change> servicesBack() {
-        ServiceHealth health = snapshot.world()
-                .filter(World::hasLeader)
-                .flatMap(ServiceHealth::of)
-                .orElse(null);
-        if (health == null) {
-            // This host is no manager any more.
-            return over(Kind.SERVICES_BACK, Fact.SERVICES, "", LONG);
+    private Optional<Change> endServiceOutage() {
+        Optional<ServiceHealth> checked =
+                snapshot.world().filter(World::hasLeader).flatMap(ServiceHealth::of);
+        if (checked.isEmpty()) {
+            // This host is no longer a manager, so it cannot check the services.
+            return ended(Kind.SERVICES_BACK, Fact.SERVICES, HIDDEN, LONG_DEBOUNCE);
         }
-        List<String> lacking = health.faults().stream()
+        ServiceHealth health = checked.get();
+        List<String> failingServices = health.faults().stream()
                 .map(CheckResult::service)
                 .filter(name -> !name.isEmpty())
                 .distinct()
                 .toList();
-        if (!health.isKnown()
-                || !health.networkUp()
-                || health.faults().stream().anyMatch(fault -> fault.state() == CheckResult.State.NOT_KNOWN_YET)
-                || !lacking.stream().allMatch(this::hasOwnError)
-                || lacking.size() >= Math.max(1, health.services())) {
+        boolean checksComplete = health.isKnown()
+                && health.faults().stream().noneMatch(fault -> fault.state() == CheckResult.State.NOT_KNOWN_YET);
+        boolean allFailing = failingServices.size() >= Math.max(1, health.services());
+        boolean failuresReportedSeparately = failingServices.stream().allMatch(this::hasOwnError);
+        if (!checksComplete || !health.networkUp() || allFailing || !failuresReportedSeparately) {
             return Optional.empty();
         }
-        return over(
-                Kind.SERVICES_BACK,
-                Fact.SERVICES,
-                lacking.isEmpty()
-                        ? "all services run again"
-                        : "all services but " + Excerpt.join(", ", lacking) + " run again",
-                A_WHILE);
+        String exceptions = failingServices.isEmpty() ? "" : " but " + Excerpt.join(", ", failingServices);
+        return ended(Kind.SERVICES_BACK, Fact.SERVICES, "all services" + exceptions + " run again", MEDIUM_DEBOUNCE);
     }
 
-    private static Optional<Change> over(Kind kind, String key, String text, Duration hold) {
-        return Optional.of(new Change(new Fact(Fact.Step.ENDS, kind, key, text, Duration.ZERO), hold));
+    private static Optional<Change> ended(Kind kind, String key, String text, Duration debounce) {
+        return Optional.of(new Change(new Fact(Fact.Step.ENDS, kind, key, text, Duration.ZERO), debounce));
     }
 }

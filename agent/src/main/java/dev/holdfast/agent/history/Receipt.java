@@ -4,12 +4,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Records what a delivered message said. Receipts are replicated with the event log, so that neither another host nor a
- * restarted one repeats the message.
+ * Records the content of a delivered alert message. Receipts are replicated with the event log, so that neither
+ * another host nor a restarted agent repeats the message.
  *
- * @param problems the ids of the problems that were open
- * @param notices the ids of the notices that it carried
- * @param urgent whether one of the problems was an error
+ * @param problems the {@linkplain #id ids} of the problems that were open
+ * @param notices the ids of the one-off announcements that the message contained
+ * @param urgent whether at least one of the problems was an error
  */
 public record Receipt(Set<Integer> problems, Set<Integer> notices, boolean urgent) {
     /** The state of a receiver that has had no message. */

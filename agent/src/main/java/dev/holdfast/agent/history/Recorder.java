@@ -34,50 +34,59 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the history. Each host notes what it does ({@link Move}) and sees ({@link Observer}). The hosts trade their notes ({@link EventLog}),
- * and each makes the same {@link Timeline} of them. Without news, nothing is written or sent.
+ * Records the cluster's history, which {@code holdfast history}, the status page and the alerts read.
+ *
+ * <p>Each host writes its own address moves ({@link Move}) and observations ({@link Observer}) to its
+ * {@link EventLog}. A background job saves the log to disk and replicates it to the other hosts, so that all
+ * hosts derive the same {@link Timeline}. Nothing is written or sent while nothing changes.
  */
 public final class Recorder implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** A host that starts writes nothing until it has another host's notes and clock, or for so long. A slow one connects after 15 s. */
-    private static final Duration CATCH_UP = Duration.ofSeconds(30);
+    /** Short, because the hand-over of the virtual addresses waits for {@link #stop}. */
+    private static final Duration STOP_TIMEOUT = Duration.ofMillis(250);
+
+    /**
+     * How long a starting agent waits for another host's entries and logical clock before it writes its own entries.
+     * A slow host needs 15 s to connect.
+     */
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration RECENT_BOOT = Duration.ofMinutes(5);
-    private static final int MAX_MOVES = 1_024;
+    private static final int MAX_QUEUED_MOVES = 1_024;
     private static final int MAX_MESSAGE_CHARACTERS = 128 << 10;
 
-    private final Supplier<String> self;
+    private final Supplier<String> hostName;
     private final Supplier<Peers> peers;
     private final NoteFile file;
     private final Moment started = HealClock.system().moment();
-    private final Observer observer = new Observer(started);
+    private final Observer detector = new Observer(started);
 
-    /** The boot clock counts on while the host is suspended, like the wall clock. */
+    /** Uses the boot clock, which keeps counting during a suspend, so that a suspend is not taken for a clock step. */
     private final EventLog log = new EventLog(
             Long.toHexString(ThreadLocalRandom.current().nextLong()),
             () -> new Moment(BootClock.nanos(), Instant.now()));
 
-    private final Queue<Move> moves = new LinkedBlockingQueue<>(MAX_MOVES);
-    private final AtomicReference<@Nullable HostSnapshot> snapshot = new AtomicReference<>();
+    private final Queue<Move> moves = new LinkedBlockingQueue<>(MAX_QUEUED_MOVES);
+    private final AtomicReference<@Nullable HostSnapshot> pendingSnapshot = new AtomicReference<>();
     private final Scheduler.Job job;
     private final CountDownLatch finished = new CountDownLatch(1);
 
-    /** The hosts that have all notes of {@code shared}. */
-    private final Set<String> upToDate = new HashSet<>();
+    /** The hosts that have all entries of {@code savedTimeline}. */
+    private final Set<String> syncedHosts = new HashSet<>();
 
-    private Timeline shared = log.timeline();
+    private Timeline savedTimeline = log.timeline();
     private boolean loaded;
-    private boolean writing;
+    private boolean startRecorded;
     private volatile boolean running;
-    private volatile @Nullable Moment stopped;
+    private volatile @Nullable Moment stoppedAt;
 
-    public Recorder(Path stateDir, Supplier<String> self, Supplier<Peers> peers, Scheduler scheduler) {
+    public Recorder(Path stateDir, Supplier<String> hostName, Supplier<Peers> peers, Scheduler scheduler) {
         this.file = new NoteFile(stateDir);
-        this.self = self;
+        this.hostName = hostName;
         this.peers = peers;
-        this.job = scheduler.every("history", this::pause, this::run);
+        this.job = scheduler.every("history", this::nextDelay, this::run);
     }
 
     public void start() {
@@ -85,12 +94,12 @@ public final class Recorder implements AutoCloseable {
         job.wake();
     }
 
-    /** {@return the events of all hosts, oldest first} */
+    /** Returns the events of all hosts, oldest first. */
     public List<Event> events() {
         return log.timeline().events();
     }
 
-    /** May be called on the event loop. */
+    /** Queues an address move for recording. Never blocks, so it may be called on the event loop. */
     public void moved(Move move) {
         if (moves.offer(move)) {
             job.wake();
@@ -98,13 +107,18 @@ public final class Recorder implements AutoCloseable {
     }
 
     /**
-     * Takes what this host sees now. To be called every few seconds; never blocks.
-     *
-     * @param members the names of the other hosts
+     * Submits this host's current view of the cluster. Must be called every few seconds, and never blocks.
+     * {@link HostSnapshot} describes the parameters.
      */
     public void look(List<String> members, Optional<Round> round, List<Finding> findings, boolean linkDown) {
-        snapshot.set(new HostSnapshot(
-                self.get(), HealClock.system().moment(), members, peers.get().hosts(), round, findings, linkDown));
+        pendingSnapshot.set(new HostSnapshot(
+                hostName.get(),
+                HealClock.system().moment(),
+                members,
+                peers.get().hosts(),
+                round,
+                findings,
+                linkDown));
         job.wake();
     }
 
@@ -123,12 +137,12 @@ public final class Recorder implements AutoCloseable {
         write(Fact.delivered(receiver, receipt));
     }
 
-    private void write(Fact fact) {
-        log.write(self.get(), List.of(fact));
+    private void write(Fact event) {
+        log.write(hostName.get(), List.of(event));
         job.wake();
     }
 
-    /** Returns what a receiver has been told, and what has happened since. */
+    /** Returns what was last sent to an alert receiver, and what has happened since. */
     public AlertHistory alertHistory(String receiver) {
         return log.alertHistory(receiver);
     }
@@ -138,8 +152,8 @@ public final class Recorder implements AutoCloseable {
         return log.timeline().knows(host);
     }
 
-    private Duration pause() {
-        return writing && moves.isEmpty() ? Scheduler.UNTIL_WOKEN : Duration.ofSeconds(1);
+    private Duration nextDelay() {
+        return startRecorded && moves.isEmpty() ? Scheduler.UNTIL_WOKEN : Duration.ofSeconds(1);
     }
 
     private void run() {
@@ -150,127 +164,139 @@ public final class Recorder implements AutoCloseable {
             loaded = true;
             log.add(file.load());
         }
-        boolean last = stopped != null;
-        if (writing || last || hasCaughtUp()) {
-            log.write(self.get(), facts(last));
-            share();
+        boolean stopping = stoppedAt != null;
+        if (startRecorded || stopping || tryCatchUp()) {
+            log.write(hostName.get(), collectEvents(stopping));
+            saveAndReplicate();
         }
-        if (last) {
+        if (stopping) {
             running = false;
             finished.countDown();
         }
     }
 
-    private boolean hasCaughtUp() {
-        share();
-        return !upToDate.isEmpty()
+    /** Attempts a synchronization, and returns whether this agent may start to write its own entries. */
+    private boolean tryCatchUp() {
+        saveAndReplicate();
+        return !syncedHosts.isEmpty()
                 || peers.get().hosts().off()
-                || !started.isWithin(CATCH_UP, HealClock.system().moment());
+                || !started.isWithin(CATCH_UP_TIMEOUT, HealClock.system().moment());
     }
 
-    private List<Fact> facts(boolean last) {
-        String host = self.get();
-        HostSnapshot seen = snapshot.getAndSet(null);
+    private List<Fact> collectEvents(boolean stopping) {
+        String host = hostName.get();
+        HostSnapshot snapshot = pendingSnapshot.getAndSet(null);
         Moment now = HealClock.system().moment();
-        List<Fact> facts = new ArrayList<>();
-        if (!writing) {
-            writing = true;
+        List<Fact> events = new ArrayList<>();
+        if (!startRecorded) {
+            startRecorded = true;
             String boot = BootClock.nanos() < RECENT_BOOT.toNanos() ? ", which has just booted" : "";
-            facts.add(new Fact(
+            events.add(new Fact(
                     Fact.Step.HAPPENS,
                     Event.Kind.AGENT_STARTED,
                     "agent/" + host,
                     "Holdfast starts on " + host + boot,
                     now.since(started)));
         }
-        while (!moves.isEmpty() && (last || moves.element().isDue(now.nanos()))) {
+        while (!moves.isEmpty() && (stopping || moves.element().isDue(now.nanos()))) {
             Move first = moves.element();
-            List<Move> together =
+            List<Move> batch =
                     moves.stream().filter(move -> move.goesWith(first)).toList();
-            moves.removeAll(together);
-            facts.addAll(Move.facts(together, host, peers.get().hosts().byAddress(), now.nanos()));
+            moves.removeAll(batch);
+            events.addAll(Move.facts(batch, host, peers.get().hosts().byAddress(), now.nanos()));
         }
-        Moment then = stopped;
-        if (last && then != null) {
-            facts.add(new Fact(
+        Moment stopTime = stoppedAt;
+        if (stopping && stopTime != null) {
+            events.add(new Fact(
                     Fact.Step.HAPPENS,
                     Event.Kind.AGENT_STOPPED,
                     "agent/" + host,
                     "Holdfast is stopped on " + host,
-                    now.since(then)));
-        } else if (seen != null) {
-            observer.look(seen, log.timeline()).forEach(fact -> facts.add(fact.olderBy(now.since(seen.now()))));
+                    now.since(stopTime)));
+        } else if (snapshot != null) {
+            detector.look(snapshot, log.timeline())
+                    .forEach(event -> events.add(event.olderBy(now.since(snapshot.now()))));
         }
-        return facts;
+        return events;
     }
 
     /** Brings the disk and the other hosts up to date. */
-    private void share() {
+    private void saveAndReplicate() {
         Timeline timeline = log.timeline();
-        if (!timeline.equals(shared)) {
-            shared = timeline;
-            upToDate.clear();
+        if (!timeline.equals(savedTimeline)) {
+            savedTimeline = timeline;
+            syncedHosts.clear();
             file.save(timeline.notes());
         }
-        List<String> behind = present().filter(host -> !upToDate.contains(host)).toList();
-        if (!behind.isEmpty()) {
-            behind.stream()
+        List<String> unsyncedHosts =
+                reachableHosts().filter(host -> !syncedHosts.contains(host)).toList();
+        if (!unsyncedHosts.isEmpty()) {
+            unsyncedHosts.stream()
                     .gather(Gatherers.mapConcurrent(
-                            behind.size(), host -> Optional.of(host).filter(this::exchange)))
-                    .forEach(done -> done.ifPresent(upToDate::add));
+                            unsyncedHosts.size(), host -> Optional.of(host).filter(this::syncWith)))
+                    .forEach(synced -> synced.ifPresent(syncedHosts::add));
         }
     }
 
-    private Stream<String> present() {
+    private Stream<String> reachableHosts() {
         return peers.get().hosts().heardWithin(Hosts.PRESENT, HealClock.system().moment()).stream()
                 .map(AgentReport::agent);
     }
 
-    private boolean exchange(String host) {
-        return log.exchange(letter -> peers.get().ask(host, new PeerRequest.Notes(document(letter)), TIMEOUT)
-                        instanceof PeerReply.Notes(PeerReply.Document theirs)
-                ? read(theirs, EventLog.Letter.class)
-                : Optional.empty());
+    private boolean syncWith(String host) {
+        return log.exchange(message -> send(host, message));
     }
 
-    /** Answers another agent. What it brings is saved and passed on at the next look. */
+    private Optional<EventLog.Letter> send(String host, EventLog.Letter message) {
+        PeerReply reply = peers.get().ask(host, new PeerRequest.Notes(encode(message)), TIMEOUT);
+        if (reply instanceof PeerReply.Notes(PeerReply.Document document)) {
+            return decode(document);
+        }
+        return Optional.empty();
+    }
+
+    /** Handles another agent's synchronization request. The next run of the job saves and forwards the new entries. */
     public PeerReply answer(PeerRequest.Notes request) {
-        return read(request.letter(), EventLog.Letter.class)
-                .<PeerReply>map(letter -> new PeerReply.Notes(document(log.answer(letter))))
+        return decode(request.letter())
+                .<PeerReply>map(message -> new PeerReply.Notes(encode(log.answer(message))))
                 .orElseGet(() -> new PeerReply.Refused(PeerRefusal.MALFORMED.label(), "the notes can't be read"));
     }
 
-    private static PeerReply.Document document(Record content) {
+    private static PeerReply.Document encode(Record content) {
         return new PeerReply.Document(JsonCodec.verbatim(content));
     }
 
-    /** One at a time, because hostile JSON takes many times its length in memory. */
-    private synchronized <T> Optional<T> read(PeerReply.Document document, Class<T> type) {
+    /** Parses a peer's message. Synchronized to bound memory: malicious JSON can take many times its length. */
+    private synchronized Optional<EventLog.Letter> decode(PeerReply.Document document) {
+        if (document.json().length() > MAX_MESSAGE_CHARACTERS) {
+            return Optional.empty();
+        }
         try {
-            return document.json().length() > MAX_MESSAGE_CHARACTERS
-                    ? Optional.empty()
-                    : Optional.of(JsonCodec.read(document.json(), type));
+            return Optional.of(JsonCodec.read(document.json(), EventLog.Letter.class));
         } catch (IOException e) {
             return Optional.empty();
         }
     }
 
-    /** Notes that the agent stops, while the channel is still open. The hand-over follows, so this waits only briefly. */
+    /** Records that the agent is stopping. Must be called while the peer channel is still open. */
     public void stop() {
-        stopped = HealClock.system().moment();
+        stoppedAt = HealClock.system().moment();
         job.wake();
-        await(TIMEOUT.dividedBy(8));
+        await(STOP_TIMEOUT);
     }
 
-    /** Waits for the last note to reach the disk. */
+    /** Waits for the last entry to be saved. */
     @Override
     public void close() {
         await(TIMEOUT);
     }
 
     private void await(Duration limit) {
+        if (!running) {
+            return;
+        }
         try {
-            boolean _ = !running || finished.await(limit.toMillis(), TimeUnit.MILLISECONDS);
+            boolean _ = finished.await(limit.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -17,186 +17,222 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Merges the notes of all hosts into one entry for each event. The first host to see a problem reports its beginning, and the last
- * one its end. What a host observed during an {@link Isolation} is left out. Pure.
+ * Merges the {@link EventLog} entries of all hosts into the history that operators see, with one {@link Event}
+ * for each occurrence. If several hosts observe a problem, the first host to detect it supplies the start event,
+ * and the last host to see it resolved supplies the end event. What a host observed during an {@link Isolation}
+ * is left out. Immutable once built.
  */
 final class Timeline {
-    /** Within this time, one host's taking an address and another's yielding it are one move. */
+    /** If one host takes an address and another yields it within this time, both entries describe the same move. */
     private static final long SAME_MOVE_MILLIS = 2_000;
 
-    private static final long CLOCKS_AGREE_MILLIS = 5_000;
+    /** A duration is shown only if the wall clocks and the logical clock agree on it within this tolerance. */
+    private static final long CLOCK_TOLERANCE_MILLIS = 5_000;
 
-    private final List<Note> notes;
-    private final Map<String, Duration> clockSet = new HashMap<>();
+    private final List<Note> entries;
+    private final Map<String, Duration> clockStepByRun = new HashMap<>();
     private final List<Isolation> isolations;
-    private final List<Entry> entries = new ArrayList<>();
+    private final List<Entry> items = new ArrayList<>();
     private final Set<String> noticeKeys = new HashSet<>();
-    private final Set<String> running = new HashSet<>();
+    private final Set<String> runningAgents = new HashSet<>();
     private final Map<String, Note> lastMoves = new HashMap<>();
 
-    /** For each host, by key, the problems that it sees: the note that told of each first. */
-    private final Map<String, Map<String, Note>> open = new TreeMap<>();
+    /** The open problems by host and key. The value is the entry, of any host, that first reported the problem. */
+    private final Map<String, Map<String, Note>> openProblems = new TreeMap<>();
 
-    /** For a service that waits for its host, the outage during which it began to. */
+    /** Maps the start of a service's wait for its data node to the start of the outage during which the wait began. */
     private final Map<Note, Note> outages = new HashMap<>();
 
-    /** An event, the note that reported it, and how long clients waited because of it. */
+    /** An event, the log entry that reported it, and how long clients were without service because of it. */
     record Entry(Note note, Event event, Duration clientWait) {}
 
-    private Timeline(List<Note> notes) {
-        this.notes = notes;
-        this.isolations = Isolation.findAll(notes);
+    private Timeline(List<Note> entries) {
+        this.entries = entries;
+        this.isolations = Isolation.findAll(entries);
     }
 
-    /** @param notes in their order */
-    static Timeline of(List<Note> notes) {
-        Timeline timeline = new Timeline(notes);
-        notes.forEach(note -> timeline.clockSet.put(note.run(), note.clockSet()));
-        notes.forEach(timeline::read);
-        timeline.entries.sort(Comparator.comparingLong(entry -> entry.note().position()));
+    /** Builds the timeline from entries that are sorted by logical time. */
+    static Timeline of(List<Note> entries) {
+        Timeline timeline = new Timeline(entries);
+        entries.forEach(entry -> timeline.clockStepByRun.put(entry.run(), entry.clockSet()));
+        entries.forEach(timeline::process);
+        timeline.items.sort(Comparator.comparingLong(item -> item.note().position()));
         return timeline;
     }
 
     List<Note> notes() {
-        return notes;
+        return entries;
     }
 
-    /** {@return the events, oldest first} */
+    /** Returns the events, oldest first. */
     List<Event> events() {
-        return entries.stream().map(Entry::event).toList();
+        return items.stream().map(Entry::event).toList();
     }
 
-    /** Returns the entries that were written after that time on the clock of the event log. */
-    List<Entry> entriesAfter(long order) {
-        return entries.stream().filter(entry -> entry.note().order() > order).toList();
+    /** Returns the items that were written after the given time on the logical clock of the event log. */
+    List<Entry> entriesAfter(long logicalTime) {
+        return items.stream().filter(item -> item.note().order() > logicalTime).toList();
     }
 
     /** Returns whether the agent of that host is known to have run. */
     boolean knows(String host) {
-        return notes.stream()
-                .anyMatch(note -> note.host().equals(host) || note.fact().key().equals(Fact.HOST + host));
+        return entries.stream()
+                .anyMatch(
+                        entry -> entry.host().equals(host) || entry.fact().key().equals(Fact.HOST + host));
     }
 
-    /** {@return the notes that began the problems which a host still sees, by key} */
+    /** Returns the start entries of the problems that are still open on a host, by key. */
     Map<String, Note> openOn(String host) {
-        return Collections.unmodifiableMap(open.getOrDefault(host, Map.of()));
+        return Collections.unmodifiableMap(openProblems.getOrDefault(host, Map.of()));
     }
 
-    private void read(Note note) {
-        switch (note.fact().step()) {
-            case BEGINS -> add(note, begin(note), Duration.ZERO);
-            case ENDS -> end(note);
-            case HAPPENS, YIELDS ->
-                add(note, isUnreliable(note) ? "" : happen(note), note.fact().clientWait());
+    private void process(Note entry) {
+        switch (entry.fact().step()) {
+            case BEGINS -> processStart(entry);
+            case ENDS -> processEnd(entry);
+            case HAPPENS, YIELDS -> processOneOff(entry);
         }
     }
 
-    private void add(Note note, String text, Duration clientWait) {
+    private void addItem(Note entry, String text, Duration clientWait) {
         if (!text.isEmpty()) {
-            Fact fact = note.fact();
-            entries.add(new Entry(note, new Event(at(note), fact.kind(), fact.key(), note.host(), text), clientWait));
+            Fact event = entry.fact();
+            items.add(new Entry(
+                    entry, new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), text), clientWait));
         }
     }
 
-    Optional<Isolation> isolationOf(Note note) {
-        return isolations.stream().filter(isolation -> isolation.covers(note)).findFirst();
+    Optional<Isolation> isolationOf(Note entry) {
+        return isolations.stream().filter(isolation -> isolation.covers(entry)).findFirst();
     }
 
-    /** What an isolated host has done remains true. What it has observed does not, and no client saw it take an address. */
-    private boolean isUnreliable(Note note) {
-        Fact fact = note.fact();
-        boolean observation = fact.step() == Fact.Step.BEGINS
-                || fact.step() == Fact.Step.YIELDS
-                || fact.clientWait().isPositive();
-        return observation && !Isolation.isAlone(note) && isolationOf(note).isPresent();
+    /**
+     * Returns whether the entry is an observation or a failover by an isolated host, which no client noticed. The
+     * other actions of an isolated host did take place, and are kept.
+     */
+    private boolean isUnreliable(Note entry) {
+        Fact event = entry.fact();
+        boolean observation = event.step() == Fact.Step.BEGINS
+                || event.step() == Fact.Step.YIELDS
+                || event.clientWait().isPositive();
+        return observation && !Isolation.isAlone(entry) && isolationOf(entry).isPresent();
     }
 
-    private String happen(Note note) {
-        Fact fact = note.fact();
-        if (fact.kind() == Event.Kind.NOTICE && !noticeKeys.add(fact.key())) {
-            return "";
+    private void processOneOff(Note entry) {
+        if (isUnreliable(entry)) {
+            return;
         }
-        if (fact.kind() == Event.Kind.AGENT_STOPPED) {
-            running.remove(note.host());
-        } else if (fact.kind() == Event.Kind.AGENT_STARTED && !running.add(note.host())) {
-            return fact.text() + "; its last run ended without a stop, as in a power loss or a crash";
-        } else if (fact.kind() == Event.Kind.ADDRESS_MOVED) {
-            Note last = lastMoves.get(fact.key());
-            if (last != null
-                    && last.fact().step() != fact.step()
-                    && !last.host().equals(note.host())
-                    && Math.abs(last.position() - note.position()) < SAME_MOVE_MILLIS) {
-                return "";
+        Fact event = entry.fact();
+        String text = event.text();
+        switch (event.kind()) {
+            case NOTICE -> {
+                if (!noticeKeys.add(event.key())) {
+                    return;
+                }
             }
-            lastMoves.put(fact.key(), note);
+            case AGENT_STOPPED -> runningAgents.remove(entry.host());
+            case AGENT_STARTED -> {
+                if (!runningAgents.add(entry.host())) {
+                    text += "; its last run ended without a stop, as in a power loss or a crash";
+                }
+            }
+            case ADDRESS_MOVED -> {
+                if (isOtherSideOfLastMove(entry)) {
+                    return;
+                }
+                lastMoves.put(event.key(), entry);
+            }
+            default -> {}
         }
-        return fact.text();
+        addItem(entry, text, event.clientWait());
     }
 
-    private String begin(Note note) {
-        Note first = seenNear(note)
-                .filter(seen -> !isUnreliable(seen) && !isUnreliable(note))
+    private boolean isOtherSideOfLastMove(Note entry) {
+        Note last = lastMoves.get(entry.fact().key());
+        return last != null
+                && last.fact().step() != entry.fact().step()
+                && !last.host().equals(entry.host())
+                && Math.abs(last.position() - entry.position()) < SAME_MOVE_MILLIS;
+    }
+
+    private void processStart(Note entry) {
+        Note first = findOpenOnReachableHosts(entry)
+                .filter(start -> !isUnreliable(start) && !isUnreliable(entry))
                 .findFirst()
-                .orElse(note);
-        open.computeIfAbsent(note.host(), _ -> new TreeMap<>()).put(note.fact().key(), first);
-        Note outage = openOn(note.host()).get(Fact.SERVICES);
-        if (outage != null && first.equals(note) && note.fact().key().startsWith(Fact.WAITS)) {
-            outages.put(note, outage);
+                .orElse(entry);
+        openProblems
+                .computeIfAbsent(entry.host(), _ -> new TreeMap<>())
+                .put(entry.fact().key(), first);
+        Note outage = openOn(entry.host()).get(Fact.SERVICES);
+        if (outage != null && first.equals(entry) && entry.fact().key().startsWith(Fact.WAITS)) {
+            outages.put(entry, outage);
         }
-        if (Isolation.isAlone(note) && isolationOf(note).isPresent()) {
-            return note.host() + " is cut off from the other hosts";
+        if (Isolation.isAlone(entry) && isolationOf(entry).isPresent()) {
+            addItem(entry, entry.host() + " is cut off from the other hosts", Duration.ZERO);
+        } else if (first.equals(entry) && !isUnreliable(entry)) {
+            addItem(entry, entry.fact().text(), Duration.ZERO);
         }
-        return first.equals(note) && !isUnreliable(note) ? note.fact().text() : "";
     }
 
-    private void end(Note note) {
-        Fact fact = note.fact();
-        Note first = open.computeIfAbsent(note.host(), _ -> new TreeMap<>()).remove(fact.key());
-        if (first == null || isUnreliable(first) || seenNear(note).anyMatch(first::equals)) {
+    private void processEnd(Note entry) {
+        Fact event = entry.fact();
+        Note first =
+                openProblems.computeIfAbsent(entry.host(), _ -> new TreeMap<>()).remove(event.key());
+        if (first == null
+                || isUnreliable(first)
+                || findOpenOnReachableHosts(entry).anyMatch(first::equals)) {
             return;
         }
-        open.values().forEach(problems -> problems.remove(fact.key(), first));
-        if (fact.text().isEmpty()) {
-            // A host that was forgotten will never end what it saw.
-            open.keySet().removeIf(host -> fact.key().equals(Fact.HOST + host));
+        openProblems.values().forEach(problems -> problems.remove(event.key(), first));
+        if (event.text().isEmpty()) {
+            // The loss of a host ends without a text if the host was removed from the cluster. Drop its open problems.
+            openProblems.keySet().removeIf(host -> event.key().equals(Fact.HOST + host));
             return;
         }
-        Note since = outages.getOrDefault(first, first);
-        Duration lasted = Duration.between(at(since), at(note));
-        // No figure is better than one from a wrong clock.
-        if (lasted.isNegative()
-                || Math.abs(note.position() - since.position() - lasted.toMillis()) > CLOCKS_AGREE_MILLIS) {
-            add(note, fact.text(), Duration.ZERO);
-        } else if (endsOutage(note)) {
-            add(note, fact.text() + "; clients waited up to " + Layout.duration(lasted), lasted);
+        Note start = outages.getOrDefault(first, first);
+        Duration duration = Duration.between(wallTimeOf(start), wallTimeOf(entry));
+        long logicalMillis = entry.position() - start.position();
+        boolean clocksDisagree =
+                duration.isNegative() || Math.abs(logicalMillis - duration.toMillis()) > CLOCK_TOLERANCE_MILLIS;
+        if (clocksDisagree) {
+            addItem(entry, event.text(), Duration.ZERO);
+        } else if (endsOutage(entry)) {
+            addItem(entry, event.text() + "; clients waited up to " + Layout.duration(duration), duration);
         } else {
-            add(note, fact.text() + ", after " + Layout.duration(lasted), Duration.ZERO);
+            addItem(entry, event.text() + ", after " + Layout.duration(duration), Duration.ZERO);
         }
     }
 
-    private boolean endsOutage(Note note) {
-        if (Isolation.isAlone(note)) {
-            return isolationOf(note).filter(Isolation::networkWide).isPresent();
+    private boolean endsOutage(Note entry) {
+        if (Isolation.isAlone(entry)) {
+            return isolationOf(entry).filter(Isolation::networkWide).isPresent();
         }
-        return note.fact().kind() == Event.Kind.SERVICES_BACK
-                || note.fact().code().isOutage();
+        return entry.fact().kind() == Event.Kind.SERVICES_BACK
+                || entry.fact().code().isOutage();
     }
 
-    /** {@return the same problem on the hosts that the writer has not lost} The others can't tell it when the problem ends. */
-    private Stream<Note> seenNear(Note note) {
-        Set<String> own = openOn(note.host()).keySet();
-        return open.keySet().stream()
-                .filter(host -> host.equals(note.host())
-                        || !(own.contains(Fact.HOST + host) || own.contains(Fact.ALONE + note.host())))
-                .flatMap(host -> Stream.ofNullable(openOn(host).get(note.fact().key())));
+    /**
+     * Returns the start entries of the same problem on all hosts that the entry's writer can reach. Unreachable
+     * hosts are ignored, because they cannot report when the problem ends.
+     */
+    private Stream<Note> findOpenOnReachableHosts(Note entry) {
+        Set<String> writerProblems = openOn(entry.host()).keySet();
+        return openProblems.keySet().stream()
+                .filter(host -> host.equals(entry.host())
+                        || !(writerProblems.contains(Fact.HOST + host)
+                                || writerProblems.contains(Fact.ALONE + entry.host())))
+                .flatMap(host -> Stream.ofNullable(openOn(host).get(entry.fact().key())));
     }
 
-    /** A host without a hardware clock boots with an old time, and learns the right one later. */
-    private Instant at(Note note) {
-        return note.written()
-                .plus(clockSet.getOrDefault(note.run(), Duration.ZERO))
-                .minus(note.clockSet())
-                .minusMillis(note.fact().age().toMillis())
+    /**
+     * Returns the wall-clock time of the entry's event, corrected for later clock steps. A host without a hardware
+     * clock boots with a stale time until NTP sets it.
+     */
+    private Instant wallTimeOf(Note entry) {
+        return entry.written()
+                .plus(clockStepByRun.getOrDefault(entry.run(), Duration.ZERO))
+                .minus(entry.clockSet())
+                .minusMillis(entry.fact().age().toMillis())
                 .truncatedTo(ChronoUnit.MILLIS);
     }
 }

@@ -1,4 +1,7 @@
-/** What has happened on all hosts. Start at {@code Recorder}. */
+/**
+ * Records what has happened in the cluster (failovers, lost hosts, repairs) in an event log that is replicated
+ * to all hosts. {@code HistoryRecorder} is the entry point.
+ */
 @NullMarked
 package dev.holdfast.agent.history;
 

@@ -17,7 +17,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The registry with all meters. Each scrape sets them from one {@link AgentStatus}. */
+/**
+ * The agent's Prometheus registry, served at {@code /metrics}. Each scrape updates the meters from a single
+ * {@link AgentStatus}, so that their values are consistent.
+ */
 public final class AgentMetrics {
     private final Supplier<Optional<AgentStatus>> source;
     private final Supplier<Optional<List<Finding>>> betweenHosts;
@@ -25,11 +28,12 @@ public final class AgentMetrics {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
     /**
-     * Metrics of that agent.
+     * Creates the registry. All suppliers are called at each scrape.
      *
-     * @param source asked at each scrape; empty if the agent does not answer: then only the JVM's metrics are there
-     * @param betweenHosts asked at each scrape: the problems between hosts; empty if they are not known
-     * @param keepalivedNames asked at each scrape: whether keepalived-exporter's names are wanted too
+     * @param source the agent's status, or empty if the agent does not respond, which omits the meters that depend
+     *     on it
+     * @param betweenHosts the problems found by comparing the hosts; empty before the first comparison
+     * @param keepalivedNames whether to export the metric names of keepalived-exporter as well
      */
     public AgentMetrics(
             Supplier<Optional<AgentStatus>> source,

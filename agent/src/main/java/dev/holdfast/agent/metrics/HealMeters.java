@@ -19,10 +19,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The Swarm as this node sees it, and healing. */
+/** Meters for the Swarm's state from this node's point of view, and for the healer's decisions and actions. */
 final class HealMeters extends SnapshotMeters<Healing> {
-    /** The actions for services that run but are not reached. Every other one counts as a repair. */
-    private static final Set<Action> CURES = EnumSet.of(
+    /**
+     * The actions that restore access to services. They are counted in {@code holdfast.swarm.cures}. All other
+     * actions except the forced new cluster are counted in {@code holdfast.swarm.repairs}.
+     */
+    private static final Set<Action> SERVICE_REPAIRS = EnumSet.of(
             Action.RESTART_ENGINE,
             Action.DRAIN,
             Action.ACTIVATE,
@@ -34,8 +37,12 @@ final class HealMeters extends SnapshotMeters<Healing> {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(registry, "holdfast.swarm.state", "1 for the state that this node sees, 0 for others", HealMeters::state);
-        counter(registry, "holdfast.swarm.force", "Calls of force-new-cluster", heal -> calls(heal, Action.FORCE));
+        gauge(
+                registry,
+                "holdfast.swarm.state",
+                "1 for the state that this node sees, 0 for others",
+                HealMeters::stateRows);
+        counter(registry, "holdfast.swarm.force", "Calls of force-new-cluster", heal -> resultRows(heal, Action.FORCE));
         counter(
                 registry,
                 "holdfast.swarm.heal.refusals",
@@ -55,36 +62,40 @@ final class HealMeters extends SnapshotMeters<Healing> {
                 registry,
                 "holdfast.swarm.heal.plan",
                 "1, with the current healing plan and its reason",
-                HealMeters::plan);
+                HealMeters::planRow);
         gauge(
                 registry,
                 "holdfast.swarm.services.missing",
                 "Services with fewer running tasks than wanted",
-                HealMeters::missing);
+                HealMeters::missingServicesRow);
         gauge(
                 registry,
                 "holdfast.swarm.network.up",
                 "1 if this node's part of the overlay networks is alive",
-                heal -> services(heal).map(services -> row(services.networkUp() ? 1 : 0)));
+                heal -> serviceHealth(heal).map(services -> row(services.networkUp() ? 1 : 0)));
         gauge(
                 registry,
                 "holdfast.swarm.service.faults",
                 "What clients of this host do not reach: names, tasks, published ports",
-                heal -> services(heal).map(services -> row(services.unreached())));
+                heal -> serviceHealth(heal).map(services -> row(services.unreached())));
         counter(
                 registry,
                 "holdfast.swarm.cures",
                 "Repairs of services that run but are not reachable",
-                HealMeters::cures);
-        counter(registry, "holdfast.swarm.repairs", "All other calls that change the Swarm", HealMeters::repairs);
+                HealMeters::serviceRepairRows);
+        counter(
+                registry,
+                "holdfast.swarm.repairs",
+                "All other calls that change the Swarm",
+                HealMeters::otherRepairRows);
     }
 
-    private static Stream<Row> state(Healing heal) {
+    private static Stream<Row> stateRows(Healing heal) {
         return Stream.of(SwarmState.values())
                 .map(state -> row(heal.round().world().engine().is(state) ? 1 : 0, "state", state.name()));
     }
 
-    private static Stream<Row> plan(Healing heal) {
+    private static Stream<Row> planRow(Healing heal) {
         Plan plan = heal.round().plan(Rules.FORCE);
         return one(1, "plan", plan.kind(), "reason", plan.reasonLabel());
     }
@@ -93,33 +104,34 @@ final class HealMeters extends SnapshotMeters<Healing> {
         return Quorum.reached(heal.round().world().managers());
     }
 
-    private static Stream<ServiceHealth> services(Healing heal) {
+    private static Stream<ServiceHealth> serviceHealth(Healing heal) {
         return ServiceHealth.of(heal.round().world()).filter(ServiceHealth::isKnown).stream();
     }
 
-    private static Stream<Row> missing(Healing heal) {
+    private static Stream<Row> missingServicesRow(Healing heal) {
         World world = heal.round().world();
         if (world.engine().is(SwarmState.NO_LEADER)) {
             return Stream.of(Outage.of(world, world.engine().leaderSeen()))
                     .filter(Outage::known)
                     .map(outage -> row(outage.missing().size()));
         }
-        return services(heal).map(services -> row(services.missing().size()));
+        return serviceHealth(heal).map(services -> row(services.missing().size()));
     }
 
-    private static Stream<Row> calls(Healing heal, Action action) {
+    private static Stream<Row> resultRows(Healing heal, Action action) {
         Map<Result, Long> results = heal.results(action);
         return each("result", results.keySet(), Result::label, results);
     }
 
-    private static Stream<Row> cures(Healing heal) {
-        return CURES.stream()
-                .map(action -> row(calls(heal, action).mapToLong(Row::value).sum(), "action", action.label()));
+    private static Stream<Row> serviceRepairRows(Healing heal) {
+        return SERVICE_REPAIRS.stream()
+                .map(action ->
+                        row(resultRows(heal, action).mapToLong(Row::value).sum(), "action", action.label()));
     }
 
-    private static Stream<Row> repairs(Healing heal) {
+    private static Stream<Row> otherRepairRows(Healing heal) {
         return Stream.of(Action.values())
-                .filter(action -> action != Action.FORCE && !CURES.contains(action))
-                .flatMap(action -> calls(heal, action).map(row -> row.and(Tags.of("action", action.label()))));
+                .filter(action -> action != Action.FORCE && !SERVICE_REPAIRS.contains(action))
+                .flatMap(action -> resultRows(heal, action).map(row -> row.and(Tags.of("action", action.label()))));
     }
 }

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Whether the agent answers, and its problems. */
+/**
+ * Meters for overall health: whether the agent responds, and the number of current problems for each finding
+ * code.
+ */
 final class HealthMeters extends SnapshotMeters<Scrape> {
     @Override
     public void bindTo(MeterRegistry registry) {
@@ -20,19 +23,20 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
                 registry,
                 "holdfast.problem",
                 "Problems of this host and between the hosts, by kind",
-                scrape -> scrape.status().stream().flatMap(status -> problems(status, scrape.betweenHosts())));
+                scrape -> scrape.status().stream().flatMap(status -> problemRows(status, scrape.betweenHosts())));
     }
 
-    private static Stream<Row> problems(AgentStatus status, Optional<List<Finding>> between) {
+    private static Stream<Row> problemRows(AgentStatus status, Optional<List<Finding>> clusterFindings) {
         Map<Code, Long> counts = new EnumMap<>(Code.class);
+        // Export zeros too, except for the codes that only the doctor command can find.
         Stream.of(Code.values())
                 .filter(code -> code.scope() != Code.Scope.DOCTOR)
                 .forEach(code -> counts.put(code, 0L));
-        Stream.concat(HostFindings.of(status).stream(), between.orElse(List.of()).stream())
-                .forEach(found -> counts.merge(found.code(), 1L, Long::sum));
+        Stream.concat(HostFindings.of(status).stream(), clusterFindings.orElse(List.of()).stream())
+                .forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));
         Stream.Builder<Row> rows = Stream.builder();
-        counts.forEach((kind, count) -> rows.add(
-                row(count, "code", kind.label(), "severity", kind.severity().label())));
+        counts.forEach((code, count) -> rows.add(
+                row(count, "code", code.label(), "severity", code.severity().label())));
         return rows.build();
     }
 }

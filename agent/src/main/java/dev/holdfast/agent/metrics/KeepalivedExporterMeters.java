@@ -14,7 +14,10 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/** The names, labels and types of mehdy/keepalived-exporter, so that its dashboards and alerts go on working. */
+/**
+ * Exports the VRRP meters under the names, labels and types of mehdy/keepalived-exporter, so that existing
+ * dashboards and alert rules keep working after a migration from keepalived.
+ */
 final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
     @Override
     public void bindTo(MeterRegistry registry) {
@@ -23,33 +26,37 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
                 registry,
                 "keepalived.vrrp.state",
                 "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT",
-                scrape -> instances(scrape).flatMap(KeepalivedExporterMeters::states));
+                scrape -> instances(scrape).flatMap(KeepalivedExporterMeters::stateRows));
         counter(
                 registry,
                 "keepalived.advertisements.received",
                 "Advertisements accepted",
-                count(InstanceStatus::advertsReceived));
-        counter(registry, "keepalived.advertisements.sent", "Advertisements sent", count(InstanceStatus::advertsSent));
+                perInstance(InstanceStatus::advertsReceived));
+        counter(
+                registry,
+                "keepalived.advertisements.sent",
+                "Advertisements sent",
+                perInstance(InstanceStatus::advertsSent));
         counter(
                 registry,
                 "keepalived.become.master",
                 "How often MASTER was entered",
-                count(KeepalivedExporterMeters::entered));
+                perInstance(KeepalivedExporterMeters::timesBecameMaster));
         counter(
                 registry,
                 "keepalived.release.master",
                 "How often MASTER was left",
-                count(vrrp -> entered(vrrp) - (vrrp.state() == VrrpState.MASTER ? 1 : 0)));
+                perInstance(vrrp -> timesBecameMaster(vrrp) - (vrrp.state() == VrrpState.MASTER ? 1 : 0)));
         counter(
                 registry,
                 "keepalived.priority.zero.received",
                 "Resignations accepted",
-                count(InstanceStatus::resignationsReceived));
+                perInstance(InstanceStatus::resignationsReceived));
         counter(
                 registry,
                 "keepalived.priority.zero.sent",
                 "Resignations sent",
-                count(InstanceStatus::resignationsSent));
+                perInstance(InstanceStatus::resignationsSent));
         counter(
                 registry,
                 "keepalived.packet.length.errors",
@@ -71,7 +78,7 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
                 registry,
                 "keepalived.authentication.invalid",
                 "Always 0: an unknown type counts as a mismatch",
-                count(_ -> 0));
+                perInstance(_ -> 0));
         counter(
                 registry,
                 "keepalived.authentication.mismatch",
@@ -89,8 +96,8 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
                         RejectReason.HMAC_UNKNOWN_KEY,
                         RejectReason.HMAC_BAD,
                         RejectReason.HMAC_REPLAY));
-        gauge(registry, "keepalived.script.status", "0 BAD, 1 GOOD", scripts(TrackerAndHookMeters::up));
-        gauge(registry, "keepalived.script.state", "Always 0, idle", scripts(_ -> 0));
+        gauge(registry, "keepalived.script.status", "0 BAD, 1 GOOD", perScript(TrackerAndHookMeters::up));
+        gauge(registry, "keepalived.script.state", "Always 0, idle", perScript(_ -> 0));
     }
 
     private static Stream<InstanceStatus> instances(Scrape scrape) {
@@ -104,37 +111,36 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
                 "iname", spec.name(), "intf", spec.interfaceName(), "vrid", Integer.toString(spec.virtualRouterId()));
     }
 
-    private static Stream<Row> states(InstanceStatus vrrp) {
+    private static Stream<Row> stateRows(InstanceStatus vrrp) {
         InstanceSpec spec = vrrp.spec();
         return spec.addresses().stream()
                 .map(vip -> tags(spec)
                         .and("intf", vip.options().device().orElse(spec.interfaceName()))
-                        .and("ip.address", text(vip)))
+                        .and("ip.address", formatAddress(vip)))
                 .map(tags -> new Row(tags, vrrp.state().code()));
     }
 
-    /** As keepalived writes it: without the prefix length if that is /32 or /128. */
-    private static String text(VipAddress vip) {
-        return vip.prefixLength() == vip.address().family().addressBytes() * 8
-                ? vip.address().toString()
-                : vip.address() + "/" + vip.prefixLength();
+    /** Formats an address as keepalived does: without the prefix length if that is /32 or /128. */
+    private static String formatAddress(VipAddress vip) {
+        boolean isHostPrefix = vip.prefixLength() == vip.address().family().addressBytes() * Byte.SIZE;
+        return isHostPrefix ? vip.address().toString() : vip.address() + "/" + vip.prefixLength();
     }
 
-    private static long entered(InstanceStatus vrrp) {
+    private static long timesBecameMaster(InstanceStatus vrrp) {
         return vrrp.transitions().getOrDefault(VrrpState.MASTER, 0L);
     }
 
-    private static Function<Scrape, Stream<Row>> count(ToLongFunction<InstanceStatus> value) {
+    private static Function<Scrape, Stream<Row>> perInstance(ToLongFunction<InstanceStatus> value) {
         return scrape -> instances(scrape).map(vrrp -> new Row(tags(vrrp.spec()), value.applyAsLong(vrrp)));
     }
 
     private static Function<Scrape, Stream<Row>> rejected(RejectReason... reasons) {
-        return count(vrrp -> Stream.of(reasons)
+        return perInstance(vrrp -> Stream.of(reasons)
                 .mapToLong(reason -> vrrp.rejected().getOrDefault(reason, 0L))
                 .sum());
     }
 
-    private static Function<Scrape, Stream<Row>> scripts(ToLongFunction<TrackerStatus> value) {
+    private static Function<Scrape, Stream<Row>> perScript(ToLongFunction<TrackerStatus> value) {
         return scrape -> scrape.status().stream()
                 .flatMap(TrackerAndHookMeters::trackers)
                 .filter(tracker -> tracker.kind() == TrackerKind.SCRIPT)

@@ -3,9 +3,10 @@ package dev.holdfast.agent.metrics;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.peer.PeerRefusal;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
 import java.util.stream.Stream;
 
-/** The channel between agents. */
+/** Meters for the TLS channel between the agents: members, connections, requests and refusals. */
 final class PeerMeters extends SnapshotMeters<PeersStatus> {
     @Override
     public void bindTo(MeterRegistry registry) {
@@ -19,23 +20,24 @@ final class PeerMeters extends SnapshotMeters<PeersStatus> {
                 "holdfast.peers.connected",
                 "Other agents that can be asked now",
                 peers -> one(peers.connected()));
-        counter(registry, "holdfast.peers.requests", "Requests to other agents", PeerMeters::requests);
+        counter(registry, "holdfast.peers.requests", "Requests to other agents", PeerMeters::requestRows);
         counter(
                 registry,
                 "holdfast.peers.refused",
                 "Connections and messages of other agents that were refused",
-                peers -> peers.on()
-                        ? each(
-                                "reason",
-                                Stream.of(PeerRefusal.values())
-                                        .map(PeerRefusal::label)
-                                        .toList(),
-                                label -> label,
-                                peers.refused())
-                        : Stream.empty());
+                PeerMeters::refusalRows);
     }
 
-    private static Stream<Row> requests(PeersStatus peers) {
+    private static Stream<Row> refusalRows(PeersStatus peers) {
+        if (!peers.on()) {
+            return Stream.empty();
+        }
+        List<String> reasons =
+                Stream.of(PeerRefusal.values()).map(PeerRefusal::label).toList();
+        return each("reason", reasons, label -> label, peers.refused());
+    }
+
+    private static Stream<Row> requestRows(PeersStatus peers) {
         Stream.Builder<Row> rows = Stream.builder();
         peers.requests()
                 .forEach((type, results) ->

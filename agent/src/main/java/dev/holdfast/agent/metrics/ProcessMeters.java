@@ -6,7 +6,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The agent itself. */
+/**
+ * Meters for the agent process: its version, reloads, alert deliveries, refused HTTP requests and dropped log
+ * lines.
+ */
 final class ProcessMeters extends SnapshotMeters<AgentStatus> {
     @Override
     public void bindTo(MeterRegistry registry) {

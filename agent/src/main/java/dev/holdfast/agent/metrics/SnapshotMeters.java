@@ -21,10 +21,11 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Meters that read one snapshot, so that the numbers of a scrape fit together. Which tags exist also depends on the snapshot:
- * instances and trackers come and go. Micrometer's {@code MultiGauge} does that for gauges only. Not thread-safe.
+ * Base class for meters that are all updated from one snapshot, so that the values of a scrape are consistent.
+ * The set of tags also depends on the snapshot, because a reload adds and removes instances and trackers.
+ * Micrometer's {@code MultiGauge} supports that for gauges only. Not thread-safe.
  *
- * @param <S> the snapshot
+ * @param <S> the type of the snapshot
  */
 abstract class SnapshotMeters<S> implements MeterBinder {
     private final List<Family<S>> families = new ArrayList<>();
@@ -36,21 +37,22 @@ abstract class SnapshotMeters<S> implements MeterBinder {
         }
     }
 
+    /** A registered meter and the value that it reads. */
     private record Registered(Meter meter, AtomicLong value) {}
 
-    /** The meters of one name. */
+    /** All meters that share a name and differ in their tags. */
     private record Family<S>(
             MeterRegistry registry,
             BiFunction<Tags, AtomicLong, Meter> register,
             Function<S, Stream<Row>> rows,
             Map<Tags, Registered> meters) {
         void update(Optional<S> snapshot) {
-            Set<Tags> gone = new HashSet<>(meters.keySet());
+            Set<Tags> staleTags = new HashSet<>(meters.keySet());
             snapshot.stream().flatMap(rows).forEach(row -> {
-                gone.remove(row.tags());
+                staleTags.remove(row.tags());
                 meters.computeIfAbsent(row.tags(), this::add).value().set(row.value());
             });
-            gone.forEach(tags ->
+            staleTags.forEach(tags ->
                     registry.remove(Objects.requireNonNull(meters.remove(tags)).meter()));
         }
 
@@ -60,11 +62,12 @@ abstract class SnapshotMeters<S> implements MeterBinder {
         }
     }
 
-    /** Sets the meters to the snapshot's values, and removes those that it does not have. */
+    /** Sets the meters to the snapshot's values, and removes the meters for which the snapshot has no row. */
     final void update(Optional<S> snapshot) {
         families.forEach(family -> family.update(snapshot));
     }
 
+    /** Declares a gauge with one time series for each row that {@code rows} extracts from a snapshot. */
     final void gauge(MeterRegistry registry, String name, String help, Function<S, Stream<Row>> rows) {
         families.add(new Family<>(
                 registry,
@@ -76,6 +79,7 @@ abstract class SnapshotMeters<S> implements MeterBinder {
                 new HashMap<>()));
     }
 
+    /** Declares a counter with one time series for each row that {@code rows} extracts from a snapshot. */
     final void counter(MeterRegistry registry, String name, String help, Function<S, Stream<Row>> rows) {
         families.add(new Family<>(
                 registry,
@@ -87,7 +91,7 @@ abstract class SnapshotMeters<S> implements MeterBinder {
                 new HashMap<>()));
     }
 
-    /** @param tags name, value, name, value, and so on */
+    /** Creates a row. The tags are given as alternating names and values. */
     static Row row(long value, String... tags) {
         return new Row(Tags.of(tags), value);
     }
@@ -96,7 +100,10 @@ abstract class SnapshotMeters<S> implements MeterBinder {
         return Stream.of(row(value, tags));
     }
 
-    /** A row for each key, also at 0: Prometheus sees no increase in a series that starts at 1. */
+    /**
+     * Returns a row for every key, even with a count of 0: Prometheus detects no increase in a series that starts at
+     * 1.
+     */
     static <K> Stream<Row> each(String tag, Collection<K> keys, Function<K, String> label, Map<K, Long> counts) {
         return keys.stream().map(key -> row(counts.getOrDefault(key, 0L), tag, label.apply(key)));
     }

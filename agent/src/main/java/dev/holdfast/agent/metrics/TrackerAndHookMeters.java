@@ -11,7 +11,10 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Trackers, hooks and the readers of transitions. */
+/**
+ * Meters for trackers (the health checks that affect VRRP priority), and for the notify hooks and the FIFO that
+ * announce VRRP transitions.
+ */
 final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
     @Override
     public void bindTo(MeterRegistry registry) {
@@ -38,14 +41,18 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
                 status.hooks().failed().getOrDefault(subject, 0L));
         BiFunction<AgentStatus, String, Stream<Row>> dropped =
                 (status, subject) -> one(status.hooks().dropped().getOrDefault(subject, 0L));
-        counter(registry, "holdfast.notify.runs", "Notify hooks that ran", instances(runs));
-        counter(registry, "holdfast.notify.dropped", "Hooks ended because too many waited or ran", instances(dropped));
-        counter(registry, "holdfast.notify.group.runs", "Notify hooks of sync groups that ran", groups(runs));
+        counter(registry, "holdfast.notify.runs", "Notify hooks that ran", perInstance(runs));
+        counter(
+                registry,
+                "holdfast.notify.dropped",
+                "Hooks ended because too many waited or ran",
+                perInstance(dropped));
+        counter(registry, "holdfast.notify.group.runs", "Notify hooks of sync groups that ran", perGroup(runs));
         counter(
                 registry,
                 "holdfast.notify.group.dropped",
                 "Hooks of sync groups ended because too many waited or ran",
-                groups(dropped));
+                perGroup(dropped));
         counter(
                 registry,
                 "holdfast.notify.events.lost",
@@ -53,7 +60,7 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
                 status -> one(status.process().fifoEventsLost()));
     }
 
-    /** The trackers that have a result. */
+    /** Returns the trackers that have produced a result. */
     static Stream<TrackerStatus> trackers(AgentStatus status) {
         return status.trackers().stream().filter(tracker -> tracker.state() != RiseFall.State.UNKNOWN);
     }
@@ -62,13 +69,13 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
         return tracker.state() == RiseFall.State.UP ? 1 : 0;
     }
 
-    private static Function<AgentStatus, Stream<Row>> instances(BiFunction<AgentStatus, String, Stream<Row>> rows) {
+    private static Function<AgentStatus, Stream<Row>> perInstance(BiFunction<AgentStatus, String, Stream<Row>> rows) {
         return status -> VrrpMeters.instances(
                         vrrp -> rows.apply(status, vrrp.spec().name()))
                 .apply(status);
     }
 
-    private static Function<AgentStatus, Stream<Row>> groups(BiFunction<AgentStatus, String, Stream<Row>> rows) {
+    private static Function<AgentStatus, Stream<Row>> perGroup(BiFunction<AgentStatus, String, Stream<Row>> rows) {
         return status -> status.vrrp().groups().stream()
                 .flatMap(group -> rows.apply(status, NotifyEvent.groupSubject(group.name()))
                         .map(row -> row.and(Tags.of("group", group.name()))));

@@ -12,11 +12,11 @@ import java.util.Locale;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The virtual routers and their sync groups. */
+/** Meters for the VRRP instances and their sync groups: state, priority, advertisements and address conflicts. */
 final class VrrpMeters extends SnapshotMeters<AgentStatus> {
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(registry, "holdfast.vrrp.state", "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT", instances(VrrpMeters::state));
+        gauge(registry, "holdfast.vrrp.state", "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT", instances(VrrpMeters::stateRow));
         gauge(
                 registry,
                 "holdfast.vrrp.priority",
@@ -72,7 +72,7 @@ final class VrrpMeters extends SnapshotMeters<AgentStatus> {
                 registry,
                 "holdfast.vrrp.stray.rejected",
                 "Datagrams refused that belong to no instance",
-                VrrpMeters::stray);
+                VrrpMeters::strayRejectRows);
         gauge(
                 registry,
                 "holdfast.vrrp.group.state",
@@ -81,7 +81,10 @@ final class VrrpMeters extends SnapshotMeters<AgentStatus> {
                         .map(group -> row(group.state().code(), "group", group.name())));
     }
 
-    /** The tag is not called {@code instance}, which is Prometheus' name for the target. */
+    /**
+     * Applies {@code rows} to each VRRP instance, and tags the result with the instance's name. The tag is not
+     * called {@code instance}, because Prometheus uses that label for the scrape target.
+     */
     static Function<AgentStatus, Stream<Row>> instances(Function<InstanceStatus, Stream<Row>> rows) {
         return status -> status.instances().stream()
                 .map(AgentStatus.Instance::vrrp)
@@ -89,7 +92,7 @@ final class VrrpMeters extends SnapshotMeters<AgentStatus> {
                         .map(row -> row.and(Tags.of("vrrp.instance", vrrp.spec().name()))));
     }
 
-    private static Stream<Row> state(InstanceStatus vrrp) {
+    private static Stream<Row> stateRow(InstanceStatus vrrp) {
         InstanceSpec spec = vrrp.spec();
         Tags tags = Tags.of("vrid", Integer.toString(spec.virtualRouterId()))
                 .and("interface", spec.interfaceName())
@@ -97,7 +100,7 @@ final class VrrpMeters extends SnapshotMeters<AgentStatus> {
         return Stream.of(new Row(tags, vrrp.state().code()));
     }
 
-    private static Stream<Row> stray(AgentStatus status) {
+    private static Stream<Row> strayRejectRows(AgentStatus status) {
         Stream.Builder<Row> rows = Stream.builder();
         status.strayRejects()
                 .forEach((name, reasons) -> reasons.forEach(

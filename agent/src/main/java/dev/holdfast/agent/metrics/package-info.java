@@ -1,4 +1,7 @@
-/** The Prometheus metrics, made from one snapshot of the agent. */
+/**
+ * The agent's Prometheus metrics. {@code AgentMetrics} owns the Micrometer registry, and each {@code *Meters}
+ * class defines the meters of one area.
+ */
 @NullMarked
 package dev.holdfast.agent.metrics;
 

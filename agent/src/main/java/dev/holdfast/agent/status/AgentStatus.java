@@ -21,23 +21,24 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A snapshot of the whole agent.
+ * An in-process snapshot of all parts of the agent, from which the metrics, the {@link HostFindings} and the
+ * serializable {@link HostReport} are derived.
  *
- * @param node this host's name among the agents
- * @param version the program's version
+ * @param node this host's name in the cluster
+ * @param version the version of Holdfast
  * @param configuration the configuration in use
- * @param instances in the order of the configuration
- * @param vrrp the state of the engine and the sync groups
- * @param strayRejects refused datagrams that belong to no instance, by interface
- * @param trackers every running tracker
- * @param hooks the results of the hooks
- * @param swarm empty if the Swarm is not watched
- * @param peers the channel to the other agents
- * @param alerts what became of the messages
- * @param settings the shared settings as this host uses them
- * @param maintenance the hosts that are out of service
+ * @param instances the configured VRRP instances, in the order of the configuration
+ * @param vrrp the state of the VRRP engine and the sync groups
+ * @param strayRejects the numbers of rejected VRRP packets that belong to no instance, by interface and reason
+ * @param trackers every running tracker (health check)
+ * @param hooks the results of the notify hooks
+ * @param swarm the state of the Swarm healer; empty if Swarm monitoring is off
+ * @param peers the state of the channel to the other agents
+ * @param alerts the delivery statistics of alert messages
+ * @param settings the cluster-wide settings as this host uses them
+ * @param maintenance the hosts that an operator has taken out of service
  * @param process the agent's own counters
- * @param serviceRouters those of the allowed addresses
+ * @param serviceRouters the VRRP instances that the agent has created for {@link #serviceAddresses()}
  */
 public record AgentStatus(
         String node,
@@ -62,7 +63,7 @@ public record AgentStatus(
         trackers = List.copyOf(trackers);
     }
 
-    /** {@return the addresses that labels may name} */
+    /** Returns the virtual addresses that a Swarm service can claim with the label {@code holdfast.address}. */
     public List<ServiceAddress> serviceAddresses() {
         return swarm.map(healing -> ServiceAddress.all(healing.round().world())).orElse(List.of());
     }
@@ -70,9 +71,9 @@ public record AgentStatus(
     /**
      * The configuration in use.
      *
-     * @param file where it was read
-     * @param warnings the warnings of {@code check}
-     * @param refused the first fault of a newer file that is not used
+     * @param file the path of the configuration file
+     * @param warnings the warnings that {@code holdfast check} prints for the file
+     * @param refused the first error in the file, if the latest reload was rejected
      */
     public record Configuration(String file, List<ConfigWarning> warnings, Optional<String> refused) {
         /** Copies the list. */
@@ -82,10 +83,10 @@ public record AgentStatus(
     }
 
     /**
-     * One virtual router and what it tracks.
+     * One VRRP instance and its trackers.
      *
      * @param vrrp the status from the VRRP engine
-     * @param trackers in the order of the configuration
+     * @param trackers the effect of each tracker on the instance, in the order of the configuration
      */
     public record Instance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
         /** Copies the list. */
@@ -97,13 +98,13 @@ public record AgentStatus(
     /**
      * The agent's own counters since its start.
      *
-     * @param reloads configurations applied
-     * @param reloadsRefused configurations that were wrong and changed nothing
-     * @param logLinesDropped log lines that nobody read in time
-     * @param fifoEventsLost transitions that nobody read from the FIFO in time
-     * @param httpOpen whether HTTP listens
-     * @param httpRefusals HTTP clients that did not get what they asked for, by reason; absent is zero
-     * @param failingTasks the periodic tasks whose last run threw an exception
+     * @param reloads the number of successful configuration reloads
+     * @param reloadsRefused the number of reloads that were rejected because the file was invalid
+     * @param logLinesDropped the number of log lines dropped because the log's reader was too slow
+     * @param fifoEventsLost the number of VRRP transitions dropped because the notify FIFO's reader was too slow
+     * @param httpOpen false if the HTTP port could not be opened
+     * @param httpRefusals the numbers of refused HTTP requests, by reason; a missing reason means zero
+     * @param failingTasks the names of the periodic tasks whose last run threw an exception
      */
     public record ProcessCounters(
             long reloads,
@@ -120,9 +121,15 @@ public record AgentStatus(
         }
     }
 
-    /** Healing at one moment, with its counters since the start. */
+    /**
+     * The state of the Swarm healer.
+     *
+     * @param round the latest reconciliation round
+     * @param calls the numbers of operations run since the agent started, by action and result
+     * @param refusals how often the healer has refused to act since the agent started, by reason
+     */
     public record Healing(Round round, Map<Journal.Outcome, Long> calls, Map<Reason, Long> refusals) {
-        /** {@return how often an action has succeeded, and how often failed} */
+        /** Returns the numbers of successful and of failed runs of an action. */
         public Map<Result, Long> results(Action action) {
             return Stream.of(Result.SUCCESS, Result.FAILURE)
                     .collect(Collectors.toMap(

@@ -22,24 +22,29 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compares the reports of all hosts, and joins what is wrong between them to what each has found. Pure. */
+/**
+ * Finds the problems that only a comparison of the hosts' reports reveals, such as two VRRP MASTERs, two Swarm
+ * leaders or an unreachable host, and merges them with the {@link Finding}s that each host has reported itself.
+ * The result is the problem list of a {@link ClusterReport}. The first agent is always this host.
+ */
 public final class ClusterFindings {
-    /** The most findings of one host, and also of all addresses. */
+    /** The maximum number of findings accepted from one host, and also of findings about virtual addresses. */
     static final int MAX_PER_HOST = 50;
 
     /** Two hosts may both be MASTER for a moment while one takes over. */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(4);
 
-    /** The skew is in whole seconds, and an answer may take two seconds. */
+    /** Allows for the skew being measured in whole seconds, with a request that may take two seconds. */
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
-    /** Hosts that differ in one of these don't hear each other. */
+    /** The settings, by display name, on which VRRP instances must agree in order to accept each other's adverts. */
     private static final List<Map.Entry<String, Function<Instance, Object>>> MUST_AGREE = List.of(
             Map.entry("virtual router ids", Instance::vrid), Map.entry("VRRP versions", Instance::version),
             Map.entry("transports", instance -> instance.transport().label()),
@@ -49,11 +54,11 @@ public final class ClusterFindings {
 
     private final List<Agent> agents;
     private final Instant now;
-    private final long silent;
-    private final List<Finding> found = new ArrayList<>();
+    private final long unreachableCount;
+    private final List<Finding> findings = new ArrayList<>();
 
-    /** One cause gives one finding, even if it affects many addresses. */
-    private final Map<Template, List<String>> addresses = new LinkedHashMap<>();
+    /** The addresses affected by each problem, so that one cause yields one finding for all of them. */
+    private final Map<Template, List<String>> addressesByProblem = new LinkedHashMap<>();
 
     /** A finding whose text is {@code before}, then the addresses, then {@code after}. */
     private record Template(Code code, String before, String after, String remedy) {}
@@ -61,44 +66,51 @@ public final class ClusterFindings {
     private ClusterFindings(List<Agent> agents, Instant now) {
         this.agents = agents;
         this.now = now;
-        this.silent = agents.stream().filter(agent -> agent.status() == null).count();
+        this.unreachableCount =
+                agents.stream().filter(agent -> agent.status() == null).count();
     }
 
-    /** {@return one entry for each fault} */
+    /** Returns one finding for each root cause, with its effects nested in it. */
     static List<Finding> of(List<Agent> agents, Instant now) {
-        ClusterFindings all = new ClusterFindings(
+        ClusterFindings collector = new ClusterFindings(
                 agents.stream()
                         .filter(agent ->
                                 agent.silence() != Silence.NOT_STARTED && agent.silence() != Silence.MAINTENANCE)
                         .toList(),
                 now);
-        all.compare();
-        agents.forEach(all::addReported);
+        collector.compareHosts();
+        agents.forEach(collector::addReported);
         if (agents.stream().anyMatch(Agent::inMaintenance)) {
-            all.found.removeIf(each -> each.code() == Code.NOBODY_TAKES_OVER);
+            collector.findings.removeIf(finding -> finding.code() == Code.NOBODY_TAKES_OVER);
         }
-        return Causes.fold(all.found);
+        return Causes.fold(collector.findings);
     }
 
+    /** Adds the findings that an agent has reported, corrected with what the other reports show. */
     private void addReported(Agent agent) {
-        Stream.ofNullable(agent.status())
+        List<Finding> reported = Stream.ofNullable(agent.status())
                 .flatMap(status -> status.problems().stream())
                 .flatMap(Finding::withItsEffects)
                 .limit(MAX_PER_HOST)
-                .map(each -> agent.self() ? each.foundHere(agent.name()) : each.toldBy(agent.name()))
-                .map(each -> switch (each.code()) {
-                    case SWARM_NO_LEADER -> ifCutOff(each);
-                    case NODE_DOWN, NETWORK_BROKEN -> aboutItsHost(each, agent);
-                    default -> each;
-                })
-                .filter(each -> !(agent.inMaintenance()
-                        && each.code() == Code.SWARM_NO_LEADER
-                        && each.subject().equals(agent.name())))
-                .forEach(found::add);
+                .map(finding -> agent.self() ? finding.foundHere(agent.name()) : finding.toldBy(agent.name()))
+                .toList();
+        for (Finding finding : reported) {
+            Finding corrected = switch (finding.code()) {
+                case SWARM_NO_LEADER -> narrowToHostIfLeaderExists(finding);
+                case NODE_DOWN, NETWORK_BROKEN -> withAgentName(finding, agent);
+                default -> finding;
+            };
+            boolean causedByMaintenance = agent.inMaintenance()
+                    && corrected.code() == Code.SWARM_NO_LEADER
+                    && corrected.subject().equals(agent.name());
+            if (!causedByMaintenance) {
+                findings.add(corrected);
+            }
+        }
     }
 
-    /** A host that is cut off does not speak for the Swarm. */
-    private Finding ifCutOff(Finding noLeader) {
+    /** Turns "the Swarm has no leader" into a problem of the reporting host, if another host has a leader. */
+    private Finding narrowToHostIfLeaderExists(Finding noLeader) {
         String text = noLeader.host() + " has no contact with the Swarm's leader, which ";
         return agents.stream()
                 .filter(agent -> agent.freshSwarm(now).map(SwarmReport::leader).isPresent())
@@ -107,65 +119,74 @@ public final class ClusterFindings {
                 .orElse(noLeader);
     }
 
-    /** The Swarm may have another name for a host. And a host that answers is not down, whatever a leader says. */
-    private Finding aboutItsHost(Finding finding, Agent reporter) {
-        Agent host = reporter.swarm().stream()
-                .flatMap(swarm -> swarm.nodes().stream())
-                .filter(node -> node.hostname().equals(finding.subject()))
-                .flatMap(node ->
-                        agents.stream().filter(agent -> agent.addresses().contains(node.address())))
-                .findFirst()
-                .or(() -> agents.stream()
-                        .filter(agent -> agent.name().equals(finding.subject()))
-                        .findFirst())
-                .orElse(null);
-        if (host == null) {
+    /**
+     * Replaces the Swarm's name for a node with the name of its agent. If that agent responds, "node is down" is
+     * reworded, because only Docker is affected.
+     */
+    private Finding withAgentName(Finding finding, Agent reporter) {
+        Optional<Agent> agent = findAgentOfNode(finding.subject(), reporter);
+        if (agent.isEmpty()) {
             return finding;
         }
-        boolean answers = finding.code() == Code.NODE_DOWN && host.status() != null;
+        String host = agent.get().name();
+        boolean onlyDockerIsDown =
+                finding.code() == Code.NODE_DOWN && agent.get().status() != null;
         return finding.about(
-                host.name(), answers ? "the Swarm's leader does not hear Docker on " + host.name() : finding.text());
+                host, onlyDockerIsDown ? "the Swarm's leader does not hear Docker on " + host : finding.text());
     }
 
-    private void compare() {
+    private Optional<Agent> findAgentOfNode(String hostname, Agent reporter) {
+        Optional<Agent> byAddress = reporter.swarm().stream()
+                .flatMap(swarm -> swarm.nodes().stream())
+                .filter(node -> node.hostname().equals(hostname))
+                .flatMap(node ->
+                        agents.stream().filter(agent -> agent.addresses().contains(node.address())))
+                .findFirst();
+        return byAddress.or(() ->
+                agents.stream().filter(agent -> agent.name().equals(hostname)).findFirst());
+    }
+
+    private void compareHosts() {
         for (Agent agent : agents) {
             checkClock(agent);
             if (agent.status() == null) {
-                addSilent(agent);
+                addUnreachable(agent);
             }
         }
         checkLeaders();
         checkAlerts();
         checkServicesInMaintenance();
         Stream.of(SettingKey.values()).forEach(this::checkSetting);
-        for (SharedAddresses each : SharedAddresses.of(agents)) {
-            checkHolders(each);
-            checkTransports(each);
-            checkPriorities(each);
-            checkWeights(each);
+        for (SharedAddresses group : SharedAddresses.of(agents)) {
+            checkHolders(group);
+            checkTransports(group);
+            checkPriorities(group);
+            checkWeights(group);
         }
-        addresses.forEach((it, all) ->
-                add(it.code(), all.getFirst(), it.before() + SharedAddresses.summarize(all) + it.after(), it.remedy()));
+        addressesByProblem.forEach((template, vips) -> {
+            String text = template.before() + SharedAddresses.summarize(vips) + template.after();
+            add(template.code(), vips.getFirst(), text, template.remedy());
+        });
     }
 
     private void add(Code code, String subject, String text, String remedy) {
-        found.add(new Finding(code, subject, Printable.shortLine(text), remedy));
+        findings.add(new Finding(code, subject, Printable.shortLine(text), remedy));
     }
 
-    private void add(Code code, String before, SharedAddresses shared, String after, String remedy) {
+    private void add(Code code, String before, SharedAddresses group, String after, String remedy) {
         Template template = new Template(code, before, after, remedy);
-        if (addresses.size() < MAX_PER_HOST || addresses.containsKey(template)) {
-            addresses.computeIfAbsent(template, _ -> new ArrayList<>()).addAll(shared.addresses());
+        if (addressesByProblem.size() < MAX_PER_HOST || addressesByProblem.containsKey(template)) {
+            addressesByProblem.computeIfAbsent(template, _ -> new ArrayList<>()).addAll(group.addresses());
         }
     }
 
-    private void addSilent(Agent agent) {
+    private void addUnreachable(Agent agent) {
         String host = agent.name();
         if (agent.self()) {
             add(Code.HOST_SILENT, host, "the agent here hangs: " + agent.error(), "sudo systemctl restart holdfast");
             return;
         }
-        String text = host + " is " + agent.notResponding(now) + ": " + whySilent(agent)
+        String text = host + " is " + agent.notResponding(now) + ": " + explainUnreachable(agent)
                 + ", or a firewall blocks the agents' port (usually 9652)";
         if (!isMember(agent)) {
             add(
@@ -192,17 +213,20 @@ public final class ClusterFindings {
                         + (lost.size() == 1 ? host : "HOST"));
     }
 
-    /** Other hosts are known only by an address from the Swarm or from adverts, or by a name in the priorities. */
+    /**
+     * Returns whether the host has joined the cluster. Of any other host, only the name or only the address is
+     * known.
+     */
     private static boolean isMember(Agent agent) {
         return !agent.node().isEmpty() && !agent.address().isEmpty();
     }
 
-    private String whySilent(Agent agent) {
+    private String explainUnreachable(Agent agent) {
         if (agent.silence() == Silence.ONE_WAY) {
             return "it reported a moment ago, so Holdfast has just stopped there";
         }
         boolean advertises = agents.getFirst().instances().stream()
-                // A host without a link still knows the last MASTER.
+                // An instance in FAULT still remembers the last MASTER, which may be gone.
                 .filter(instance -> instance.state() != VrrpState.FAULT)
                 .flatMap(instance -> Stream.ofNullable(instance.master()))
                 .anyMatch(master -> master.address().equals(agent.address()));
@@ -222,22 +246,22 @@ public final class ClusterFindings {
     }
 
     private void checkAlerts() {
-        Map<Boolean, String> hosts = agents.stream()
+        Map<Boolean, String> hostsBySendsAlerts = agents.stream()
                 .flatMap(agent -> Stream.ofNullable(agent.status()))
                 .sorted(Comparator.comparing(HostReport::node))
                 .collect(Collectors.groupingBy(
                         HostReport::sendsAlerts, Collectors.mapping(HostReport::node, Collectors.joining(" and "))));
-        if (hosts.size() > 1) {
+        if (hostsBySendsAlerts.size() > 1) {
             add(
                     Code.ALERTS_MISSING,
                     "alerts",
-                    "alerts are not set on " + hosts.get(false) + ", so no message would tell you of the loss of "
-                            + hosts.get(true),
+                    "alerts are not set on " + hostsBySendsAlerts.get(false)
+                            + ", so no message would tell you of the loss of " + hostsBySendsAlerts.get(true),
                     "Give all hosts a URL with sudo holdfast set alerts URL, or copy alerts.command into the file of each.");
         }
     }
 
-    /** Without a file that overrides it, hosts differ only for the moment that a change needs to spread. */
+    /** Reports hosts whose configuration file overrides a cluster-wide setting. Other differences are transient. */
     private void checkSetting(SettingKey key) {
         Map<String, SettingStatus> byHost = new TreeMap<>();
         for (Agent agent : agents) {
@@ -249,37 +273,43 @@ public final class ClusterFindings {
         Map<String, List<String>> byValue = new TreeMap<>();
         byHost.forEach((host, setting) ->
                 byValue.computeIfAbsent(setting.value(), _ -> new ArrayList<>()).add(host));
-        List<String> own = byHost.entrySet().stream()
+        List<String> overridingHosts = byHost.entrySet().stream()
                 .filter(host -> host.getValue().inFile()
                         && (byValue.size() > 1 || host.getValue().overridesCluster()))
                 .map(Map.Entry::getKey)
                 .toList();
-        if (!own.isEmpty()) {
+        if (!overridingHosts.isEmpty()) {
             String values = byValue.entrySet().stream()
-                    .map(each -> each.getKey() + " on " + Layout.and(each.getValue()))
+                    .map(entry -> entry.getKey() + " on " + Layout.and(entry.getValue()))
                     .collect(Collectors.joining("; "));
             add(
                     Code.SETTING_DIFFERS,
                     key.label(),
-                    "the file on " + Layout.and(own) + " overrides the cluster's " + key.label() + ": " + values,
-                    "Remove " + key.path() + " from the file on " + Layout.and(own)
+                    "the file on " + Layout.and(overridingHosts) + " overrides the cluster's " + key.label() + ": "
+                            + values,
+                    "Remove " + key.path() + " from the file on " + Layout.and(overridingHosts)
                             + ", and reload there. To choose for all hosts: sudo holdfast set " + key.label()
                             + " VALUE");
         }
     }
 
-    /** No host reports such an address as unserved, because a container is ready for it. */
+    /**
+     * Reports service addresses whose only ready containers are on hosts in maintenance. No single host detects
+     * this.
+     */
     private void checkServicesInMaintenance() {
-        List<String> out =
+        List<String> hostsInMaintenance =
                 agents.stream().filter(Agent::inMaintenance).map(Agent::name).toList();
         Stream.ofNullable(agents.getFirst().status())
-                .flatMap(own -> own.serviceAddresses().stream())
-                .filter(each -> each.holders().isEmpty() && !each.ready().isEmpty() && out.containsAll(each.ready()))
-                .forEach(each -> add(
+                .flatMap(local -> local.serviceAddresses().stream())
+                .filter(address -> address.holders().isEmpty()
+                        && !address.ready().isEmpty()
+                        && hostsInMaintenance.containsAll(address.ready()))
+                .forEach(address -> add(
                         Code.NO_MASTER,
-                        each.address(),
-                        "no host holds " + each.address() + ", because it has a container only on "
-                                + Layout.and(each.ready()),
+                        address.address(),
+                        "no host holds " + address.address() + ", because it has a container only on "
+                                + Layout.and(address.ready()),
                         END_MAINTENANCE));
     }
 
@@ -309,43 +339,60 @@ public final class ClusterFindings {
         }
     }
 
-    private void checkHolders(SharedAddresses shared) {
-        List<Member> masters = shared.in(VrrpState.MASTER);
+    private void checkHolders(SharedAddresses group) {
+        List<Member> masters = group.in(VrrpState.MASTER);
         List<Member> settled = masters.stream().filter(this::isSettled).toList();
         if (settled.size() > 1) {
-            String who = hosts(settled) + (settled.size() == 2 ? " both hold " : " all hold ");
-            String why = ", because they don't hear each other" + difference(settled);
-            add(Code.TWO_MASTERS, who, shared, why, Advice.remedy(Code.TWO_MASTERS));
+            String prefix = hostNames(settled) + (settled.size() == 2 ? " both hold " : " all hold ");
+            String explanation = ", because they don't hear each other" + describeMismatch(settled);
+            add(Code.TWO_MASTERS, prefix, group, explanation, Advice.remedy(Code.TWO_MASTERS));
         }
-        if (masters.isEmpty()
-                && !agents.getFirst().hasNoChannel()
-                && shared.heardMaster().isEmpty()
-                && shared.members().stream().allMatch(this::isSettled)) {
+        checkNoMaster(group);
+        checkSuccessor(group);
+    }
+
+    private void checkNoMaster(SharedAddresses group) {
+        boolean hasMaster =
+                !group.in(VrrpState.MASTER).isEmpty() || group.heardMaster().isPresent();
+        boolean settled = group.members().stream().allMatch(this::isSettled);
+        if (hasMaster || !settled || agents.getFirst().hasNoChannel()) {
+            return;
+        }
+        String prefix = unreachableCount == 0 ? "no host holds " : "no host that responds holds ";
+        String remedy =
+                agents.stream().anyMatch(Agent::inMaintenance) ? END_MAINTENANCE : Advice.remedy(Code.NO_MASTER);
+        add(Code.NO_MASTER, prefix, group, "", remedy);
+    }
+
+    private void checkSuccessor(SharedAddresses group) {
+        // A host whose heartbeats still arrive may be a working BACKUP, although its report is missing.
+        boolean mayHaveSuccessor =
+                !group.next().isEmpty() || agents.stream().anyMatch(agent -> agent.silence() == Silence.ONE_WAY);
+        if (group.in(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
             add(
-                    Code.NO_MASTER,
-                    silent == 0 ? "no host holds " : "no host that responds holds ",
-                    shared,
-                    "",
-                    agents.stream().anyMatch(Agent::inMaintenance) ? END_MAINTENANCE : Advice.remedy(Code.NO_MASTER));
+                    Code.NOBODY_TAKES_OVER,
+                    "nobody would take over ",
+                    group,
+                    explainMissingSuccessor(group),
+                    Advice.remedy(Code.NOBODY_TAKES_OVER));
         }
-        if (masters.size() == 1
-                && agents.size() > 1
-                && shared.next().isEmpty()
-                && agents.stream().noneMatch(agent -> agent.silence() == Silence.ONE_WAY)) {
-            long absent = shared.members().size() - 1 + silent;
-            String why = absent == 0
-                    ? ": only " + hosts(masters) + " is configured for it"
-                    : ": " + absent + " of " + (absent + 1) + " hosts " + (absent == 1 ? "is" : "are")
-                            + " not available" + (silent == 0 ? "" : ", unless keepalived runs there");
-            add(Code.NOBODY_TAKES_OVER, "nobody would take over ", shared, why, Advice.remedy(Code.NOBODY_TAKES_OVER));
+    }
+
+    private String explainMissingSuccessor(SharedAddresses group) {
+        long unavailable = group.members().size() - 1 + unreachableCount;
+        if (unavailable == 0) {
+            return ": only " + hostNames(group.in(VrrpState.MASTER)) + " is configured for it";
         }
+        String verb = unavailable == 1 ? "is" : "are";
+        String caveat = unreachableCount == 0 ? "" : ", unless keepalived runs there";
+        return ": " + unavailable + " of " + (unavailable + 1) + " hosts " + verb + " not available" + caveat;
     }
 
     private boolean isSettled(Member member) {
         return !now.isBefore(member.since().plus(SETTLE_TIME));
     }
 
-    private static String difference(List<Member> members) {
+    private static String describeMismatch(List<Member> members) {
         for (var setting : MUST_AGREE) {
             List<String> values = members.stream()
                     .map(member -> setting.getValue().apply(member.instance()).toString())
@@ -357,56 +404,62 @@ public final class ClusterFindings {
         return "";
     }
 
-    /** A mix works only where multicast gets through, and that stays hidden until the roles change. */
-    private void checkTransports(SharedAddresses shared) {
-        String unicast = hosts(shared.where(instance -> instance.transport() == Delivery.UNICAST));
-        String multicast = hosts(shared.where(instance -> instance.transport() == Delivery.MULTICAST));
-        if (shared.in(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
-            String why =
+    /** Reports a mix of unicast and multicast, which may work now and fail only after a failover. */
+    private void checkTransports(SharedAddresses group) {
+        String unicast = hostNames(group.where(instance -> instance.transport() == Delivery.UNICAST));
+        String multicast = hostNames(group.where(instance -> instance.transport() == Delivery.MULTICAST));
+        if (group.in(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
+            String explanation =
                     " may not hear each other after a take-over: unicast on " + unicast + ", multicast on " + multicast;
-            add(Code.CONFIGURATION, "the hosts of ", shared, why, edit("use unicast on all hosts or on none"));
+            add(
+                    Code.CONFIGURATION,
+                    "the hosts of ",
+                    group,
+                    explanation,
+                    editCommand("use unicast on all hosts or on none"));
         }
     }
 
-    private void checkPriorities(SharedAddresses shared) {
-        for (int priority : shared.members().stream()
+    private void checkPriorities(SharedAddresses group) {
+        List<Integer> priorities = group.members().stream()
                 .map(member -> member.instance().priority())
                 .distinct()
-                .toList()) {
-            List<Member> equal = shared.where(instance -> instance.priority() == priority);
+                .toList();
+        for (int priority : priorities) {
+            List<Member> equal = group.where(instance -> instance.priority() == priority);
             if (equal.size() > 1) {
-                String who = hosts(equal) + " have the same priority for ";
-                String why = ", " + priority + ": their addresses decide which of them takes over";
-                add(Code.DUPLICATE_PRIORITY, who, shared, why, edit("priority, on one of them"));
+                String prefix = hostNames(equal) + " have the same priority for ";
+                String explanation = ", " + priority + ": their addresses decide which of them takes over";
+                add(Code.DUPLICATE_PRIORITY, prefix, group, explanation, editCommand("priority, on one of them"));
             }
         }
     }
 
-    /** The host with the highest priority must be able to fall below another one, or its checks do nothing. */
-    private void checkWeights(SharedAddresses shared) {
-        List<Member> ranked = shared.members().stream()
-                .sorted(Comparator.comparingInt(member -> -range(member).highest()))
+    /** Reports tracker weights that are too small to ever lower the highest priority below the second highest. */
+    private void checkWeights(SharedAddresses group) {
+        List<Member> ranked = group.members().stream()
+                .sorted(Comparator.comparingInt(member -> -priorityRange(member).highest()))
                 .toList();
-        if (ranked.size() < 2 || silent > 0) {
+        if (ranked.size() < 2 || unreachableCount > 0) {
             return;
         }
         Member first = ranked.getFirst();
         Member second = ranked.get(1);
-        range(first)
+        priorityRange(first)
                 .neverFallsBelow(
                         first.host(),
-                        range(second),
+                        priorityRange(second),
                         second.host(),
                         second.instance().preempt())
-                .ifPresent(why -> add(
+                .ifPresent(explanation -> add(
                         Code.WEIGHT_TOO_SMALL,
                         "a failed check can never move ",
-                        shared,
-                        ": " + why,
-                        edit("weight, on all hosts")));
+                        group,
+                        ": " + explanation,
+                        editCommand("weight, on all hosts")));
     }
 
-    private static PriorityRange range(Member member) {
+    private static PriorityRange priorityRange(Member member) {
         return new PriorityRange(
                 member.instance().priority(),
                 member.instance().trackers().stream()
@@ -415,14 +468,16 @@ public final class ClusterFindings {
                         .toList());
     }
 
-    /** The first agent is this host, so its file name is safe in a command. */
-    private String edit(String what) {
-        HostReport own = agents.getFirst().status();
+    /** Returns the command that edits the configuration. It uses this host's path, because a peer's is untrusted. */
+    private String editCommand(String hint) {
+        HostReport local = agents.getFirst().status();
         return "sudoedit "
-                + (own == null ? "/etc/holdfast/holdfast.conf" : own.config().file()) + "   # " + what;
+                + (local == null
+                        ? "/etc/holdfast/holdfast.conf"
+                        : local.config().file()) + "   # " + hint;
     }
 
-    private static String hosts(List<Member> members) {
+    private static String hostNames(List<Member> members) {
         return members.stream().map(Member::host).sorted().collect(Collectors.joining(" and "));
     }
 }

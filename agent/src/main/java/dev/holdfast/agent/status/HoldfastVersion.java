@@ -11,7 +11,7 @@ public final class HoldfastVersion {
 
     private HoldfastVersion() {}
 
-    /** For example {@code 1.0.0}. */
+    /** Returns the version of this build, for example {@code 1.0.0}. */
     public static String current() {
         return CURRENT;
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.status;
 
+import dev.holdfast.agent.text.Layout;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
@@ -10,6 +11,7 @@ import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
@@ -28,17 +30,22 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds the problems of this host in its agent's status. Has no side effects. */
+/**
+ * Derives this host's problems ({@link Finding}s) from its {@link AgentStatus}: VRRP faults, rejected adverts,
+ * configuration errors, failing hooks and alerts, and the healer's findings about the Swarm.
+ * {@link ClusterFindings} adds the problems that involve several hosts.
+ */
 public final class HostFindings {
-    /** The routers of addresses that were allowed before the agent started appear within this time. */
-    private static final Duration AGENT_START = Duration.ofSeconds(10);
+    /** The instance of a service address that appears within this time after the agent's start is not a new one. */
+    private static final Duration STARTUP_TIME = Duration.ofSeconds(10);
 
-    private static final Duration FIRST_DEPLOYMENT = Duration.ofMinutes(10);
+    /** How long a new service address may lack a container before that is a problem. */
+    private static final Duration DEPLOYMENT_GRACE = Duration.ofMinutes(10);
 
-    private static final Set<RejectReason> OTHER_SECRET =
+    private static final Set<RejectReason> WRONG_KEY_REASONS =
             EnumSet.of(RejectReason.HMAC_MISSING, RejectReason.HMAC_BAD, RejectReason.HMAC_UNKNOWN_KEY);
 
-    /** The warnings of {@code check} that count as problems. The others are only notes. */
+    /** The warnings of {@code holdfast check} that count as problems. All other warnings are informational. */
     private static final Set<WarningReason> PROBLEM_WARNINGS = EnumSet.of(
             WarningReason.NODE_WITHOUT_PRIORITY,
             WarningReason.EQUAL_PRIORITIES,
@@ -62,65 +69,67 @@ public final class HostFindings {
         this.status = status;
     }
 
-    /** {@return all problems, the worst first} */
+    /** Returns this host's problems, the most severe first. */
     public static List<Finding> of(AgentStatus status) {
-        HostFindings found = new HostFindings(status);
-        status.instances().forEach(instance -> found.checkInstance(instance.vrrp(), instance.trackers()));
-        // Their FAULT only means that the service runs elsewhere.
+        return new HostFindings(status).collect();
+    }
+
+    private List<Finding> collect() {
+        status.instances().forEach(instance -> checkInstance(instance.vrrp(), instance.trackers()));
+        // For a service address, FAULT only means that the service runs on another host.
         status.serviceRouters().stream()
                 .filter(vrrp -> vrrp.state() != VrrpState.FAULT)
-                .forEach(vrrp -> found.checkInstance(vrrp, List.of()));
-        found.checkConfiguration(status.configuration());
-        found.checkMembers(status.peers());
-        status.hooks()
-                .failing()
-                .forEach(hook ->
-                        found.add(Code.HOOK_FAILED, hook.subject(), hook.text(), "journalctl -u holdfast | grep hook"));
-        status.alerts()
-                .failing()
-                .forEach((receiver, why) -> found.add(
-                        Code.ALERTS_FAILING,
-                        receiver,
-                        status.node() + " could not send its last message by " + receiver + ": " + why,
-                        Advice.remedy(Code.ALERTS_FAILING)));
-        status.process()
-                .failingTasks()
-                .forEach(task -> found.add(
-                        Code.CHECK_FAILED,
-                        task,
-                        "Holdfast's task " + task + " fails on " + status.node(),
-                        Advice.remedy(Code.CHECK_FAILED)));
-        if (!status.process().httpOpen()) {
-            found.add(
+                .forEach(vrrp -> checkInstance(vrrp, List.of()));
+        checkConfiguration(status.configuration());
+        checkAdvertSigning();
+        checkHooksAndAlerts();
+        checkProcess(status.process());
+        status.swarm().ifPresent(this::checkSwarm);
+
+        List<SwarmNode> nodes = status.swarm()
+                .map(healing -> healing.round().world().engine().snapshot())
+                .map(SwarmSnapshot::nodes)
+                .orElse(List.of());
+        return problems.stream()
+                .filter(problem -> !status.maintenance().explains(problem, nodes))
+                .map(problem -> problem.foundHere(status.node()))
+                .sorted(Comparator.comparing(Finding::severity))
+                .toList();
+    }
+
+    private void checkHooksAndAlerts() {
+        for (var hook : status.hooks().failing()) {
+            add(Code.HOOK_FAILED, hook.subject(), hook.text(), "journalctl -u holdfast | grep hook");
+        }
+        status.alerts().failing().forEach((receiver, error) -> {
+            String text = status.node() + " could not send its last message by " + receiver + ": " + error;
+            add(Code.ALERTS_FAILING, receiver, text, Advice.remedy(Code.ALERTS_FAILING));
+        });
+    }
+
+    private void checkProcess(AgentStatus.ProcessCounters process) {
+        for (String task : process.failingTasks()) {
+            String text = "Holdfast's task " + task + " fails on " + status.node();
+            add(Code.CHECK_FAILED, task, text, Advice.remedy(Code.CHECK_FAILED));
+        }
+        if (!process.httpOpen()) {
+            add(
                     Code.HTTP_CLOSED,
                     status.node(),
                     "the port for metrics and the page can't be opened; another program may have it",
                     "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
         }
-        status.swarm().ifPresent(found::checkSwarm);
-        List<SwarmNode> nodes = status.swarm()
-                .map(healing -> healing.round().world().engine().snapshot())
-                .map(SwarmSnapshot::nodes)
-                .orElse(List.of());
-        found.problems.removeIf(problem -> status.maintenance().explains(problem, nodes));
-        return found.problems.stream()
-                .map(each -> each.foundHere(status.node()))
-                .sorted(Comparator.comparing(problem -> problem.code().severity()))
-                .toList();
     }
 
-    private void add(Code kind, String subject, String text, String remedy) {
-        problems.add(new Finding(kind, subject, text, remedy));
+    private void add(Code code, String subject, String text, String remedy) {
+        problems.add(new Finding(code, subject, text, remedy));
     }
 
-    private void checkMembers(PeersStatus peers) {
-        if (peers.awaitsSigning()
-                && status.instances().stream()
-                        .anyMatch(instance -> instance.vrrp()
-                                .spec()
-                                .hmac()
-                                .filter(hmac -> hmac.mode() == HmacMode.ENFORCE)
-                                .isEmpty())) {
+    private void checkAdvertSigning() {
+        boolean enforcedEverywhere = status.instances().stream()
+                .map(instance -> instance.vrrp().spec().hmac())
+                .allMatch(hmac -> hmac.isPresent() && hmac.get().mode() == HmacMode.ENFORCE);
+        if (status.peers().awaitsSigning() && !enforcedEverywhere) {
             add(
                     Code.ADVERTS_UNSIGNED,
                     "adverts",
@@ -141,56 +150,66 @@ public final class HostFindings {
                                 + ": the two don't hear each other",
                         Advice.remedy(Code.ADDRESS_CONFLICT)));
         if (vrrp.state() == VrrpState.FAULT) {
-            String why = vrrp.faults().isEmpty() ? vrrp.reason().text() : String.join("; ", vrrp.faults());
-            String details = trackers.stream()
-                    .filter(TrackerEffect::fault)
-                    .map(effect -> effect.tracker().detail())
-                    .filter(detail -> !detail.isEmpty())
-                    .collect(Collectors.joining("; "));
-            why += details.isEmpty() ? "" : " (" + details + ")";
-            add(
-                    Code.INSTANCE_FAULT,
-                    name,
-                    name + " can't hold " + summarize(vrrp.spec().addresses()) + " on " + status.node() + ": " + why,
-                    Advice.remedy(Code.INSTANCE_FAULT));
+            addFault(vrrp, trackers);
         }
-        // Anybody can invent senders, so these findings are about the instance, and name one sender as an example.
+        // Source addresses can be spoofed, so each of these findings names only one sender, as an example.
         vrrp.refused().stream()
-                .filter(this::isRewritten)
-                .limit(1)
-                .forEach(
-                        sender -> add(
-                                Code.ADVERTS_REWRITTEN,
-                                name,
-                                "adverts for " + name + " arrive from " + sender.host() + " and are refused ("
-                                        + sender.reason().label()
-                                        + "): most likely a NAT rule (SNAT or MASQUERADE) on the sender changes their source, so both hosts may hold "
-                                        + summarize(vrrp.spec().addresses()),
-                                // A NAT rule would not reach a flow that is already tracked.
-                                "for chain in OUTPUT PREROUTING; do sudo "
-                                        + (sender.host().family() == IpFamily.IPV6 ? "ip6tables" : "iptables")
-                                        + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host: exempts VRRP from NAT. Add it to your saved rules too"));
+                .filter(this::isRewrittenByNat)
+                .findFirst()
+                .ifPresent(sender -> addNatProblem(vrrp.spec(), sender));
         vrrp.refused().stream()
-                .filter(sender -> !isRewritten(sender))
-                .filter(sender -> sender.reason() != RejectReason.HMAC_STALE)
-                .limit(1)
-                .forEach(sender -> add(
-                        Code.ADVERTS_REFUSED,
-                        name,
-                        describeRefusal(sender, name) + ", so " + status.node() + " does not hear it and both may hold "
-                                + summarize(vrrp.spec().addresses()),
-                        status.peers().on() && OTHER_SECRET.contains(sender.reason())
-                                ? "sudo holdfast join THIS_HOST   # on " + sender.host()
-                                        + ", if that host is yours; otherwise give that device another virtual router id"
-                                : "sudoedit " + status.configuration().file()
-                                        + "   # use the same settings on both hosts"));
+                .filter(sender -> !isRewrittenByNat(sender) && sender.reason() != RejectReason.HMAC_STALE)
+                .findFirst()
+                .ifPresent(sender -> addRefusedAdverts(vrrp.spec(), sender));
         vrrp.clock()
                 .ifPresent(clock -> add(
                         Code.CLOCK_SKEW, name, clock.toString(), "sudo timedatectl set-ntp true   # on both hosts"));
     }
 
-    /** Version 3's checksum, a signature and the list of peers all depend on the source. The last two have other causes too. */
-    private boolean isRewritten(RefusedSender sender) {
+    private void addFault(InstanceStatus vrrp, List<TrackerEffect> trackers) {
+        String name = vrrp.spec().name();
+        String cause = vrrp.faults().isEmpty() ? vrrp.reason().text() : String.join("; ", vrrp.faults());
+        String details = trackers.stream()
+                .filter(TrackerEffect::fault)
+                .map(effect -> effect.tracker().detail())
+                .filter(detail -> !detail.isEmpty())
+                .collect(Collectors.joining("; "));
+        String text = name + " can't hold " + summarize(vrrp.spec().addresses()) + " on " + status.node() + ": " + cause
+                + Layout.bracketed(details);
+        add(Code.INSTANCE_FAULT, name, text, Advice.remedy(Code.INSTANCE_FAULT));
+    }
+
+    private void addNatProblem(InstanceSpec spec, RefusedSender sender) {
+        String text = "adverts for " + spec.name() + " arrive from " + sender.host() + " and are refused ("
+                + sender.reason().label()
+                + "): most likely a NAT rule (SNAT or MASQUERADE) on the sender changes their source, so both hosts may hold "
+                + summarize(spec.addresses());
+        String iptables = sender.host().family() == IpFamily.IPV6 ? "ip6tables" : "iptables";
+        // The remedy disables connection tracking, because a new NAT rule would not apply to an already tracked flow.
+        String remedy = "for chain in OUTPUT PREROUTING; do sudo " + iptables
+                + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host: exempts VRRP from NAT. Add it to your saved rules too";
+        add(Code.ADVERTS_REWRITTEN, spec.name(), text, remedy);
+    }
+
+    private void addRefusedAdverts(InstanceSpec spec, RefusedSender sender) {
+        String text = describeRefusal(sender, spec.name()) + ", so " + status.node()
+                + " does not hear it and both may hold " + summarize(spec.addresses());
+        String remedy;
+        if (status.peers().on() && WRONG_KEY_REASONS.contains(sender.reason())) {
+            remedy = "sudo holdfast join THIS_HOST   # on " + sender.host()
+                    + ", if that host is yours; otherwise give that device another virtual router id";
+        } else {
+            remedy = "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts";
+        }
+        add(Code.ADVERTS_REFUSED, spec.name(), text, remedy);
+    }
+
+    /**
+     * Returns whether NAT has probably rewritten the source of the sender's adverts, which breaks the VRRPv3
+     * checksum, the signature and the unicast peer check. The last two can fail for other reasons, so they count
+     * only if the source is a virtual address.
+     */
+    private boolean isRewrittenByNat(RefusedSender sender) {
         return switch (sender.reason()) {
             case CHECKSUM -> true;
             case HMAC_BAD, UNKNOWN_PEER ->
@@ -225,10 +244,11 @@ public final class HostFindings {
     }
 
     private static String summarize(List<VipAddress> addresses) {
-        return addresses.isEmpty()
-                ? "its addresses"
-                : addresses.getFirst().address()
-                        + (addresses.size() == 1 ? "" : " and " + (addresses.size() - 1) + " more");
+        if (addresses.isEmpty()) {
+            return "its addresses";
+        }
+        return SharedAddresses.summarize(
+                addresses.stream().map(vip -> vip.address().toString()).toList());
     }
 
     private void checkConfiguration(AgentStatus.Configuration configuration) {
@@ -243,7 +263,7 @@ public final class HostFindings {
         problems.addAll(ofWarnings(configuration.warnings(), configuration.file()));
     }
 
-    /** {@return the warnings of {@code check} that count as problems} */
+    /** Returns a finding for each configuration warning that counts as a problem. */
     public static List<Finding> ofWarnings(List<ConfigWarning> warnings, String file) {
         return warnings.stream()
                 .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
@@ -260,33 +280,39 @@ public final class HostFindings {
                 .toList();
     }
 
-    /** {@return whether this host's agent has it from {@link #ofWarnings}} */
-    public static boolean isOwnWarning(Finding found) {
-        return switch (found.code()) {
+    /** Returns whether this host's agent created the finding with {@link #ofWarnings}. */
+    public static boolean isOwnWarning(Finding finding) {
+        return switch (finding.code()) {
             case CONFIGURATION, SCRIPT_FORCES_SWARM, SCRIPT_NOT_RUN, SCRIPT_ADDRESSES_KEEPALIVED ->
-                !found.remote() && !found.host().isEmpty();
+                !finding.remote() && !finding.host().isEmpty();
             default -> false;
         };
     }
 
-    /** An address that was allowed minutes ago and has never been served has no clients yet: its service is still being deployed. */
-    private boolean awaitsFirstContainer(Finding found, World world) {
-        return found.code() == Code.ADDRESS_NOT_SERVED
+    /** Returns whether the finding is about a new service address whose service is probably still being deployed. */
+    private boolean awaitsFirstContainer(Finding finding, World world) {
+        return finding.code() == Code.ADDRESS_NOT_SERVED
                 && status.serviceRouters().stream()
-                        .filter(vrrp -> vrrp.spec().addresses().stream()
-                                .anyMatch(vip -> vip.address()
-                                        .toInetAddress()
-                                        .getHostAddress()
-                                        .equals(found.subject())))
-                        .anyMatch(vrrp -> vrrp.transitions().getOrDefault(VrrpState.MASTER, 0L) == 0
-                                && vrrp.since()
-                                        .isAfter(world.timers().started().wall().plus(AGENT_START))
-                                && vrrp.since().isAfter(world.now().wall().minus(FIRST_DEPLOYMENT)));
+                        .anyMatch(vrrp -> hasAddress(vrrp.spec(), finding.subject()) && isNewAndUnused(vrrp, world));
+    }
+
+    private static boolean hasAddress(InstanceSpec spec, String address) {
+        return spec.addresses().stream()
+                .anyMatch(vip -> vip.address().toInetAddress().getHostAddress().equals(address));
+    }
+
+    private static boolean isNewAndUnused(InstanceStatus vrrp, World world) {
+        boolean neverMaster = vrrp.transitions().getOrDefault(VrrpState.MASTER, 0L) == 0;
+        boolean addedAfterStart =
+                vrrp.since().isAfter(world.timers().started().wall().plus(STARTUP_TIME));
+        boolean addedRecently = vrrp.since().isAfter(world.now().wall().minus(DEPLOYMENT_GRACE));
+        return neverMaster && addedAfterStart && addedRecently;
     }
 
     private void checkSwarm(AgentStatus.Healing healing) {
         Findings.of(healing.round(), status.node()).stream()
-                .filter(found -> !awaitsFirstContainer(found, healing.round().world()))
+                .filter(finding ->
+                        !awaitsFirstContainer(finding, healing.round().world()))
                 .forEach(problems::add);
         if (!status.peers().on() && healing.round().world().managers().size() > 1) {
             add(Code.NO_TOKEN, "", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);

@@ -7,29 +7,37 @@ import dev.holdfast.swarm.core.peer.Member;
 import java.util.List;
 
 /**
- * The hosts that an operator has taken out of service. Their absence is no problem, but an outage that follows from it still is.
+ * The hosts that an operator has taken out of service with {@code holdfast maintenance on}. {@link HostFindings}
+ * suppresses the problems that are expected of such hosts, but still reports an outage that results from them.
  *
- * @param here whether this host is one of them
- * @param members those that the member list names
+ * @param here whether this host is in maintenance
+ * @param members the cluster members that are in maintenance
  */
 public record MaintenanceStatus(boolean here, List<Member> members) {
     /** All hosts are in service. */
     public static final MaintenanceStatus NONE = new MaintenanceStatus(false, List.of());
 
-    /** {@return whether the maintenance explains a finding of this host} The nodes are needed because the Swarm may have other names for the hosts. */
-    boolean explains(Finding found, List<SwarmNode> nodes) {
-        if (here && isLocal(found.code())) {
+    /**
+     * Returns whether a finding of this host is an expected consequence of the maintenance.
+     *
+     * @param nodes the Swarm's nodes, needed because the Swarm may know a member under another name
+     */
+    boolean explains(Finding finding, List<SwarmNode> nodes) {
+        if (here && isLocal(finding.code())) {
             return true;
         }
-        return switch (found.code()) {
+        return switch (finding.code()) {
             case NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN -> here || !members.isEmpty();
             case NODE_DOWN, NETWORK_BROKEN ->
-                members.stream().anyMatch(member -> isNamed(member, found.subject(), nodes));
+                members.stream().anyMatch(member -> isNamed(member, finding.subject(), nodes));
             default -> false;
         };
     }
 
-    /** The cluster's problems are not local: this host may be the only one left to report them. */
+    /**
+     * Returns whether the code concerns only this host. Cluster-wide problems are still reported during maintenance,
+     * because this host may be the only one left.
+     */
     private static boolean isLocal(Code code) {
         return switch (code) {
             case DOCKER_DOWN,

@@ -22,10 +22,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reports as they travel between hosts and to the page. */
+/**
+ * Converts status reports to and from JSON for their two remote readers: other agents and the web status page. A
+ * report from another host is untrusted input, so it is bounded and sanitized when it is read.
+ */
 public final class ReportCodec {
     /** The limits leave room for an agent with 255 instances. */
-    private static final ObjectMapper LIMITED = new ObjectMapper(JsonFactory.builder()
+    private static final ObjectMapper BOUNDED_MAPPER = new ObjectMapper(JsonFactory.builder()
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNestingDepth(32)
                     .maxTokenCount(50_000)
@@ -33,18 +36,29 @@ public final class ReportCodec {
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .build());
 
-    private static final List<String> COUNTERS = List.of("advertsSent", "advertsReceived");
-    private static final List<String> DETAILS = List.of("reason", "family", "heldAddresses", "transitions", "hooks");
-    private static final int PAGE_EVENTS = 200;
+    /** The keys of a VRRP instance whose values change with every advert. */
+    private static final List<String> COUNTER_KEYS = List.of("advertsSent", "advertsReceived");
+
+    /** The keys of a VRRP instance that a comparison of the hosts does not need. */
+    private static final List<String> DETAIL_KEYS =
+            List.of("reason", "family", "heldAddresses", "transitions", "hooks");
+
+    private static final int MAX_PAGE_EVENTS = 200;
 
     private ReportCodec() {}
 
-    /** Reads another host's report. Its name is that of its certificate. People paste commands into a shell, so none may come from there. */
+    /**
+     * Parses another host's report. All suggested commands are replaced with generic advice, because operators paste
+     * them into a root shell.
+     *
+     * @param name the host's name from its TLS certificate, which overrides the name in the report
+     * @throws IOException if the JSON is not a valid report or exceeds the limits
+     */
     public static HostReport read(String name, String json) throws IOException {
-        if (!(JsonCodec.filtered(LIMITED.readTree(json), Printable::shortLine) instanceof ObjectNode status)) {
+        if (!(JsonCodec.filtered(BOUNDED_MAPPER.readTree(json), Printable::shortLine) instanceof ObjectNode status)) {
             throw new IOException("not an object");
         }
-        limit(status, "problems", ClusterFindings.MAX_PER_HOST);
+        truncateArray(status, "problems", ClusterFindings.MAX_PER_HOST);
         String advice = Advice.remedy(Code.OTHER, name);
         for (String field : List.of("remedy", "advice")) {
             status.findParents(field).forEach(parent -> ((ObjectNode) parent).put(field, advice));
@@ -54,39 +68,43 @@ public final class ReportCodec {
         return JsonCodec.read(status.put("node", name), HostReport.class);
     }
 
-    /** {@return the report without counters and details} */
+    /** Serializes the report without the counters and details of its VRRP instances, for large clusters. */
     public static String brief(HostReport report) {
         ObjectNode status = (ObjectNode) JsonCodec.tree(report);
         for (JsonNode instance : status.path("instances")) {
             ((ObjectNode) instance)
-                    .remove(COUNTERS)
-                    .remove(DETAILS)
+                    .remove(COUNTER_KEYS)
+                    .remove(DETAIL_KEYS)
                     .removeIf(field -> field.isContainerNode() && field.isEmpty());
         }
 
         return status.toString();
     }
 
-    /** What the page gets, and a checksum that changes only if there is news. */
+    /** The JSON for the status page, and a checksum of that JSON without its timestamp, to detect changes. */
     public record ForPage(String json, String checksum) {}
 
-    /** {@return the report without what changes all the time, and with the latest events} */
+    /**
+     * Serializes the report with the latest events. Constantly changing values are omitted to avoid needless
+     * updates.
+     */
     public static ForPage forPage(ClusterReport report, List<Event> history) {
         ObjectNode cluster = (ObjectNode) JsonCodec.tree(report);
         cluster.set(
-                "history", JsonCodec.tree(history.subList(Math.max(0, history.size() - PAGE_EVENTS), history.size())));
+                "history",
+                JsonCodec.tree(history.subList(Math.max(0, history.size() - MAX_PAGE_EVENTS), history.size())));
         for (JsonNode status : cluster.findValues("status")) {
             ((ObjectNode) status).remove("process");
             status.withObjectProperty("swarm").remove("observedAt");
-            status.path("instances").forEach(instance -> ((ObjectNode) instance).remove(COUNTERS));
+            status.path("instances").forEach(instance -> ((ObjectNode) instance).remove(COUNTER_KEYS));
         }
         return new ForPage(
                 cluster.toString(), StateFolder.checksum(cluster.without("at").toString()));
     }
 
-    private static void limit(ObjectNode status, String list, int items) {
-        List<JsonNode> first = status.path(list).valueStream().limit(items).toList();
-        status.putArray(list).addAll(first);
+    private static void truncateArray(ObjectNode status, String key, int maxSize) {
+        List<JsonNode> first = status.path(key).valueStream().limit(maxSize).toList();
+        status.putArray(key).addAll(first);
     }
 
     /** A Swarm that is not watched is {@code {"enabled": false}}. */

@@ -3,10 +3,11 @@ package dev.holdfast.agent.status;
 import dev.holdfast.swarm.core.peer.SettingKey;
 
 /**
- * A shared setting as one host uses it.
+ * The effective value of a cluster-wide setting ({@code holdfast set}) on one host. {@link ClusterFindings}
+ * compares these values to detect hosts that deviate.
  *
- * @param value in the public status, only a fingerprint of the alert URL
- * @param inFile whether the host's own file decides it
- * @param overridesCluster whether {@code holdfast set} has chosen another value
+ * @param value the effective value; the public status has only a fingerprint of the secret alert URL
+ * @param inFile whether the value comes from the host's own configuration file
+ * @param overridesCluster whether that file overrides a different value that was set for the cluster
  */
 public record SettingStatus(SettingKey key, String value, boolean inFile, boolean overridesCluster) {}

@@ -14,34 +14,41 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Passes the status to the log, the history and the alerts every few seconds. */
+/**
+ * Polls the status of this host and of the cluster every few seconds, and passes the problems to the log, the
+ * history and the alerts.
+ */
 public final class ClusterMonitor {
-    private static final Duration INTERVAL = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
-    /** With very many adverts, needless garbage could delay them. */
-    private static final Duration BUSY_INTERVAL = Duration.ofMinutes(1);
+    /** The poll interval under heavy VRRP load, when garbage collection could delay advertisements. */
+    private static final Duration BUSY_POLL_INTERVAL = Duration.ofMinutes(1);
 
-    /** While nothing is going on, the other hosts are asked less often. */
-    private static final Duration CALM_MAX_AGE = Duration.ofSeconds(19);
+    /** The maximum age of the cached cluster status while all hosts are reporting and there are no errors. */
+    private static final Duration MAX_AGE_WHILE_HEALTHY = Duration.ofSeconds(19);
 
-    private final StatusViews views;
+    private final StatusViews statusService;
     private final Recorder history;
     private final Alerts alerts;
     private final FindingLog log = new FindingLog();
-    private volatile boolean calm;
+    private volatile boolean healthy;
     private volatile boolean linkDown;
 
-    public ClusterMonitor(StatusViews views, Recorder history, Alerts alerts) {
-        this.views = views;
+    public ClusterMonitor(StatusViews statusService, Recorder history, Alerts alerts) {
+        this.statusService = statusService;
         this.history = history;
         this.alerts = alerts;
     }
 
-    /** Starts two tasks, so that a host which does not answer never delays this host's history. */
+    /**
+     * Schedules the two polls separately, so that an unresponsive peer never delays this host's history.
+     *
+     * @param busy whether the VRRP engine is under heavy load
+     */
     public void start(Scheduler scheduler, BooleanSupplier busy) {
-        Supplier<Duration> pause = () -> busy.getAsBoolean() ? BUSY_INTERVAL : INTERVAL;
-        scheduler.every("host-monitor", pause, () -> views.snapshot().ifPresent(this::checkHost));
-        scheduler.every("cluster-monitor", pause, this::checkCluster);
+        Supplier<Duration> interval = () -> busy.getAsBoolean() ? BUSY_POLL_INTERVAL : POLL_INTERVAL;
+        scheduler.every("host-monitor", interval, () -> statusService.snapshot().ifPresent(this::checkHost));
+        scheduler.every("cluster-monitor", interval, this::checkCluster);
     }
 
     private void checkHost(AgentStatus status) {
@@ -52,9 +59,9 @@ public final class ClusterMonitor {
                 .filter(peer -> !peer.name().isEmpty() && !peer.name().equals(status.node()))
                 .toList();
         List<Finding> findings =
-                log.update(HostFindings.of(status), views.betweenHosts().orElse(List.of()));
-        calm = members.stream().allMatch(ClusterStatusCollector::isReporting)
-                && findings.stream().noneMatch(found -> found.severity() == Code.Severity.ERROR);
+                log.update(HostFindings.of(status), statusService.betweenHosts().orElse(List.of()));
+        healthy = members.stream().allMatch(ClusterStatusCollector::isReporting)
+                && findings.stream().noneMatch(finding -> finding.severity() == Code.Severity.ERROR);
         history.look(
                 members.stream().map(PeersStatus.Peer::name).toList(),
                 status.swarm().map(AgentStatus.Healing::round),
@@ -63,7 +70,7 @@ public final class ClusterMonitor {
     }
 
     private void checkCluster() {
-        views.all(calm && alerts.isIdle() ? CALM_MAX_AGE : StatusViews.FRESH)
-                .ifPresent(report -> alerts.update(report, linkDown));
+        Duration maxAge = healthy && alerts.isIdle() ? MAX_AGE_WHILE_HEALTHY : StatusViews.FRESH;
+        statusService.all(maxAge).ifPresent(report -> alerts.update(report, linkDown));
     }
 }

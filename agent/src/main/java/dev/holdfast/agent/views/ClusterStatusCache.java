@@ -6,13 +6,21 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The latest status of the cluster. Page, metrics, log and alerts share it, so their polls of the other hosts do not add up. */
+/**
+ * Caches the latest {@link ClusterReport}. The status page, the metrics, the log and the alerts share this
+ * cache, so that they do not each poll the other hosts. Thread-safe.
+ */
 final class ClusterStatusCache {
     private final Supplier<Optional<ClusterReport>> source;
     private @Nullable ClusterReport latest;
     private long requestedNanos;
 
-    /** @param source asks all hosts, which may take seconds; empty if this host's event loop does not answer */
+    /**
+     * Creates an empty cache.
+     *
+     * @param source polls all hosts, which may take seconds; returns empty if this host's event loop does not
+     *     respond
+     */
     ClusterStatusCache(Supplier<Optional<ClusterReport>> source) {
         this.source = source;
     }
@@ -36,6 +44,7 @@ final class ClusterStatusCache {
         return fresh;
     }
 
+    /** Stores the report, unless a concurrent poll that started later has already stored its own. */
     private synchronized void store(ClusterReport report, long requested) {
         if (latest == null || requested - requestedNanos > 0) {
             latest = report;

@@ -16,52 +16,63 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Gatherers;
 
-/** {@code holdfast status --all}: asks the other agents for their status over the channel, all at once. */
+/**
+ * Requests the {@link HostReport} of every other agent over the peer channel, concurrently. An agent that
+ * delivers no report gets an entry with the reason.
+ */
 public final class ClusterStatusCollector {
 
-    /** How long another agent may take. */
+    /** The timeout of one status request. */
     public static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** With more instances on all other hosts together, or more hosts, each is asked for a brief status. */
+    /** Above this total of VRRP instances on the other hosts, brief reports are requested in order to save memory. */
     private static final int MAX_INSTANCES_FOR_FULL_STATUS = 300;
 
     private static final int MAX_HOSTS_FOR_FULL_STATUS = 12;
 
-    /** A running agent reports every second. */
+    /** A running agent sends a heartbeat report every second. */
     private static final long ALIVE_WITHIN_SECONDS = 1;
 
     private final BiFunction<String, PeerRequest, PeerReply> channel;
     private final Predicate<String> hasRun;
 
     /**
-     * @param channel asks an agent by its name
-     * @param hasRun tells whether the history knows the agent of that name
+     * Creates a collector.
+     *
+     * @param channel sends a request to the agent with the given name, and returns the reply
+     * @param hasRun tests whether the agent with the given name has ever run, according to the history
      */
     public ClusterStatusCollector(BiFunction<String, PeerRequest, PeerReply> channel, Predicate<String> hasRun) {
         this.hasRun = hasRun;
         this.channel = channel;
     }
 
-    /** {@return the answers of the others, who have about as many instances as this host} */
-    List<Agent> gather(int instances, List<PeersStatus.Peer> others) {
-        PeerRequest request = new PeerRequest.Status(
-                others.size() > MAX_HOSTS_FOR_FULL_STATUS || others.size() * instances > MAX_INSTANCES_FOR_FULL_STATUS);
-        return others.stream()
-                .gather(Gatherers.mapConcurrent(others.size() + 1, peer -> ask(peer, request)))
+    /**
+     * Returns one entry for each peer, in the same order.
+     *
+     * @param instances the number of VRRP instances on this host, as an estimate for each peer
+     */
+    List<Agent> gather(int instances, List<PeersStatus.Peer> peers) {
+        boolean brief =
+                peers.size() > MAX_HOSTS_FOR_FULL_STATUS || peers.size() * instances > MAX_INSTANCES_FOR_FULL_STATUS;
+        PeerRequest request = new PeerRequest.Status(brief);
+        return peers.stream()
+                .gather(Gatherers.mapConcurrent(peers.size() + 1, peer -> requestStatus(peer, request)))
                 .toList();
     }
 
+    /** Returns whether the peer's heartbeat reports are still arriving. */
     static boolean isReporting(PeersStatus.Peer peer) {
         Long heard = peer.heardSecondsAgo();
         return heard != null && heard <= ALIVE_WITHIN_SECONDS;
     }
 
-    private Agent ask(PeersStatus.Peer peer, PeerRequest request) {
+    private Agent requestStatus(PeersStatus.Peer peer, PeerRequest request) {
         PeerReply reply =
                 peer.connected() ? channel.apply(peer.name(), request) : new PeerReply.NoAnswer(peer.reason());
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        if (reply instanceof PeerReply.Status(PeerReply.Document document, long theirTime)) {
-            long skew = Math.clamp(theirTime - now.getEpochSecond(), -Integer.MAX_VALUE, Integer.MAX_VALUE);
+        if (reply instanceof PeerReply.Status(PeerReply.Document document, long peerEpochSecond)) {
+            long skew = Math.clamp(peerEpochSecond - now.getEpochSecond(), -Integer.MAX_VALUE, Integer.MAX_VALUE);
             try {
                 HostReport status = ReportCodec.read(peer.name(), document.json());
                 return new Agent(peer.host(), peer.name(), false, status, skew, "", null, null);

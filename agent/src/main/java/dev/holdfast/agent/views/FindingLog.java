@@ -9,33 +9,34 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs when a finding comes and when it goes. */
+/** Logs one line when a problem ({@link Finding}) appears and one when it is resolved. Not thread-safe. */
 final class FindingLog {
     private static final Logger LOG = LoggerFactory.getLogger(FindingLog.class);
 
-    private Map<String, Finding> told = Map.of();
+    private Map<String, Finding> previous = Map.of();
 
-    /** {@return the findings of this host, and those between the hosts} */
-    List<Finding> update(List<Finding> own, List<Finding> between) {
-        Map<String, Finding> now = new LinkedHashMap<>();
-        Stream.concat(own.stream(), between.stream()).forEach(found -> now.putIfAbsent(found.key(), found));
-        now.forEach((key, found) -> {
-            if (!told.containsKey(key)) {
+    /** Logs the changes since the previous call, and returns the findings of both lists without duplicates. */
+    List<Finding> update(List<Finding> localFindings, List<Finding> clusterFindings) {
+        Map<String, Finding> current = new LinkedHashMap<>();
+        Stream.concat(localFindings.stream(), clusterFindings.stream())
+                .forEach(finding -> current.putIfAbsent(finding.key(), finding));
+        current.forEach((key, finding) -> {
+            if (!previous.containsKey(key)) {
                 LOG.warn(
                         "Problem: {} [{}]",
-                        Printable.line(found.text()),
-                        found.code().label());
+                        Printable.line(finding.text()),
+                        finding.code().label());
             }
         });
-        told.forEach((key, found) -> {
-            if (!now.containsKey(key)) {
+        previous.forEach((key, finding) -> {
+            if (!current.containsKey(key)) {
                 LOG.info(
                         "Problem over: {} [{}]",
-                        Printable.line(found.subject()),
-                        found.code().label());
+                        Printable.line(finding.subject()),
+                        finding.code().label());
             }
         });
-        told = now;
-        return List.copyOf(now.values());
+        previous = current;
+        return List.copyOf(current.values());
     }
 }

@@ -8,38 +8,46 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the agent answers over HTTP: health, readiness, metrics, and the status as JSON. */
+/**
+ * Implements the agent's read-only HTTP endpoints: liveness, readiness, Prometheus metrics, and the status as
+ * JSON.
+ */
 public final class HttpPages implements Pages {
     private static final String TEXT = "text/plain; charset=utf-8";
     private static final String EVENT_LOOP_UNRESPONSIVE = "the event loop does not answer";
 
-    private final StatusViews views;
+    private final StatusViews statusService;
     private final StatusPageFeed statusFeed;
     private final BooleanSupplier alive;
     private final BooleanSupplier ready;
     private final Supplier<HoldfastConfig> config;
     private @Nullable AgentMetrics meters;
 
-    /** @param ready whether the engine runs what is configured */
+    /**
+     * Creates the endpoints.
+     *
+     * @param alive whether the VRRP event loop responds
+     * @param ready whether the VRRP engine runs the configured instances
+     */
     public HttpPages(
-            StatusViews views,
+            StatusViews statusService,
             StatusPageFeed statusFeed,
             Supplier<HoldfastConfig> config,
             BooleanSupplier alive,
             BooleanSupplier ready) {
         this.alive = alive;
-        this.views = views;
+        this.statusService = statusService;
         this.statusFeed = statusFeed;
         this.ready = ready;
         this.config = config;
     }
 
-    /** Made at the first scrape, because many hosts never get one. */
+    /** Creates the meters lazily, because many hosts are never scraped. */
     private synchronized AgentMetrics meters() {
         if (meters == null) {
             meters = new AgentMetrics(
-                    views::snapshot,
-                    views::betweenHosts,
+                    statusService::snapshot,
+                    statusService::betweenHosts,
                     () -> config.get().http().keepalivedMetrics());
         }
         return meters;
@@ -62,7 +70,8 @@ public final class HttpPages implements Pages {
 
     @Override
     public Page status() {
-        return views.own()
+        return statusService
+                .own()
                 .map(JsonCodec::write)
                 .map(HttpPages::json)
                 .orElseGet(() -> unavailable(EVENT_LOOP_UNRESPONSIVE));
@@ -85,7 +94,7 @@ public final class HttpPages implements Pages {
         return new Page(200, "application/json", body + "\n");
     }
 
-    private static Page unavailable(String why) {
-        return new Page(503, "application/json", "{\"error\":\"" + why + "\"}\n");
+    private static Page unavailable(String error) {
+        return new Page(503, "application/json", "{\"error\":\"" + error + "\"}\n");
     }
 }

@@ -7,52 +7,55 @@ import dev.holdfast.agent.status.ClusterReport;
 import dev.holdfast.agent.status.ClusterReport.Agent;
 import dev.holdfast.agent.status.HostReport;
 import dev.holdfast.agent.status.ReportCodec;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of all agents for the status page. It is only updated while a client reads it. A silent agent never delays
- * this agent's own status.
+ * Publishes the status of all agents to the web status page, as numbered versions that clients wait for. Polling
+ * runs only while a client is reading. This host and its peers are polled by separate jobs, so an unresponsive
+ * peer never delays this host's status.
  */
 public final class StatusPageFeed implements Feed, AutoCloseable {
-    /** How often the status is read. Transitions also trigger an update. */
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
+    /** How often the status is polled. VRRP transitions also trigger an update. */
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     /** Updates continue for this long after the last request. */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
 
     private final Source source;
-    private List<Agent> others = List.of();
+    private List<Agent> peerReports = List.of();
     private final Map<String, LastAnswer> lastAnswers = new HashMap<>();
-    private boolean complete;
+    private boolean peersPolled;
     private @Nullable Version latest;
     private boolean latestIsComplete;
 
     /** The checksum of the latest version, without its timestamp. */
-    private String latestChecksum = "";
+    private @Nullable String latestChecksum;
 
-    private long activeUntil;
-    private final Scheduler.Job ownJob;
-    private final Scheduler.Job othersJob;
-    private long published;
+    private long activeUntilNanos;
+    private final Scheduler.Job localJob;
+    private final Scheduler.Job peersJob;
+    private long lastVersionNumber;
     private boolean running;
     private boolean closed;
 
     /** Where the agents' status comes from. */
     public interface Source {
-        /** This agent's status; empty if its event loop does not answer. */
+        /** Returns this agent's report, or empty if its event loop does not respond. */
         Optional<HostReport> own();
 
-        /** The other agents' answers. May take {@link ClusterStatusCollector#TIMEOUT}. */
+        /** Polls the other agents, which may take up to {@link ClusterStatusCollector#TIMEOUT}. */
         List<Agent> others() throws InterruptedException;
 
-        /** The events of all hosts, oldest first. */
+        /** Returns the events of all hosts, oldest first. */
         List<Event> history();
     }
 
@@ -61,35 +64,35 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
 
     public StatusPageFeed(Source source, Scheduler scheduler) {
         this.source = source;
-        ownJob = scheduler.every("page-own", this::pause, this::readOwn);
-        othersJob = scheduler.every("page-others", this::pause, this::readOthers);
+        localJob = scheduler.every("page-own", this::nextDelay, this::pollLocal);
+        peersJob = scheduler.every("page-others", this::nextDelay, this::pollPeers);
     }
 
     @Override
     public synchronized Optional<Version> next(long afterVersion, Duration timeout) throws InterruptedException {
-        long end = System.nanoTime() + timeout.toNanos();
-        activeUntil = System.nanoTime() + timeout.plus(IDLE_TIMEOUT).toNanos();
+        long deadline = System.nanoTime() + timeout.toNanos();
+        activeUntilNanos = System.nanoTime() + timeout.plus(IDLE_TIMEOUT).toNanos();
         start();
         while (latest == null || latest.number() <= afterVersion) {
-            long left = end - System.nanoTime();
-            if (left <= 0 || closed) {
+            long remaining = deadline - System.nanoTime();
+            if (remaining <= 0 || closed) {
                 return Optional.empty();
             }
-            wait(left / 1_000_000 + 1);
+            wait(TimeUnit.NANOSECONDS.toMillis(remaining) + 1);
         }
         return Optional.of(latest);
     }
 
     /** Waits for a version that has the other agents' answers. Returns the latest version after the timeout. */
     public synchronized Optional<Version> complete(Duration timeout) throws InterruptedException {
-        long end = System.nanoTime() + timeout.toNanos();
+        long deadline = System.nanoTime() + timeout.toNanos();
         Optional<Version> version = next(0, timeout);
         while (version.isPresent() && !latestIsComplete) {
-            Duration left = Duration.ofNanos(end - System.nanoTime());
-            if (!left.isPositive()) {
+            Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
+            if (!remaining.isPositive()) {
                 break;
             }
-            Optional<Version> later = next(version.get().number(), left);
+            Optional<Version> later = next(version.get().number(), remaining);
             version = later.isPresent() ? later : version;
         }
         return version;
@@ -97,7 +100,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
 
     /** Triggers an update for all clients. Never blocks; may be called on the event loop. */
     public void changed() {
-        ownJob.wake();
+        localJob.wake();
     }
 
     @Override
@@ -110,73 +113,73 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         if (!running && !closed) {
             running = true;
             latest = null;
-            latestChecksum = "";
+            latestChecksum = null;
             latestIsComplete = false;
-            complete = false;
-            others = List.of();
-            ownJob.wake();
-            othersJob.wake();
+            peersPolled = false;
+            peerReports = List.of();
+            localJob.wake();
+            peersJob.wake();
         }
     }
 
-    private void readOwn() {
-        if (isWatched()) {
+    private void pollLocal() {
+        if (hasReaders()) {
             publish(source.own());
         }
     }
 
-    private void readOthers() throws InterruptedException {
-        if (isWatched()) {
+    private void pollPeers() throws InterruptedException {
+        if (hasReaders()) {
             List<Agent> answers = source.others();
             synchronized (this) {
-                others = answers;
-                complete = true;
+                peerReports = answers;
+                peersPolled = true;
             }
-            ownJob.wake();
+            localJob.wake();
         }
     }
 
-    private Duration pause() {
-        return isWatched() ? INTERVAL : Scheduler.UNTIL_WOKEN;
+    private Duration nextDelay() {
+        return hasReaders() ? POLL_INTERVAL : Scheduler.UNTIL_WOKEN;
     }
 
-    private synchronized boolean isWatched() {
-        running = running && !closed && System.nanoTime() - activeUntil <= 0;
+    private synchronized boolean hasReaders() {
+        running = running && !closed && System.nanoTime() - activeUntilNanos <= 0;
         return running;
     }
 
-    private void publish(Optional<HostReport> own) {
+    private void publish(Optional<HostReport> localReport) {
         List<Agent> answers;
         boolean isComplete;
         synchronized (this) {
-            answers = others;
-            isComplete = complete;
+            answers = peerReports;
+            isComplete = peersPolled;
         }
         lastAnswers.keySet().retainAll(answers.stream().map(Agent::address).toList());
         List<Agent> agents = Stream.concat(
-                        Stream.of(Agent.here(own.orElse(null))),
+                        Stream.of(Agent.here(localReport.orElse(null))),
                         answers.stream().map(this::withLastAnswer))
                 .toList();
-        ReportCodec.ForPage page = ReportCodec.forPage(
-                isComplete
-                        ? ClusterReport.of(agents, Instant.now())
-                        : new ClusterReport(
-                                agents,
-                                own.map(HostReport::problems).orElse(List.of()),
-                                List.of(),
-                                false,
-                                Instant.now()),
-                source.history());
+        ClusterReport report =
+                isComplete ? ClusterReport.of(agents, Instant.now()) : partialReport(agents, localReport);
+        ReportCodec.ForPage page = ReportCodec.forPage(report, source.history());
         synchronized (this) {
             if (!page.checksum().equals(latestChecksum)) {
                 latestChecksum = page.checksum();
-                latest = new Version(++published, page.json());
+                latest = new Version(++lastVersionNumber, page.json());
                 latestIsComplete = isComplete;
                 notifyAll();
             }
         }
     }
 
+    /** Returns a report with only this host's problems, for use until the peers have been polled. */
+    private static ClusterReport partialReport(List<Agent> agents, Optional<HostReport> localReport) {
+        List<Finding> problems = localReport.map(HostReport::problems).orElse(List.of());
+        return new ClusterReport(agents, problems, List.of(), false, Instant.now());
+    }
+
+    /** Remembers when an agent responds, and fills in that name and time once it stops responding. */
     private Agent withLastAnswer(Agent agent) {
         if (agent.status() != null) {
             lastAnswers.put(agent.address(), new LastAnswer(agent.name(), Instant.now()));

@@ -38,7 +38,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The views of the status that commands and pages read: of this agent alone, or together with the other agents. */
+/**
+ * Provides the status to commands, HTTP endpoints and other agents: the {@link HostReport} of this host, or a
+ * {@link ClusterReport} that includes the reports of all other hosts.
+ */
 public final class StatusViews implements StatusPageFeed.Source {
     /** A status of this age still counts as current. */
     static final Duration FRESH = Duration.ofSeconds(1);
@@ -50,7 +53,11 @@ public final class StatusViews implements StatusPageFeed.Source {
     private final ClusterStatusCollector collector;
     private final ClusterStatusCache cache = new ClusterStatusCache(this::collect);
 
-    /** @param snapshots this agent's status; empty if its event loop does not answer */
+    /**
+     * Creates the service.
+     *
+     * @param snapshots supplies this agent's status, or empty if its event loop does not respond
+     */
     public StatusViews(
             Supplier<Optional<AgentStatus>> snapshots,
             Supplier<HoldfastConfig> config,
@@ -65,14 +72,14 @@ public final class StatusViews implements StatusPageFeed.Source {
                 (agent, request) -> peers.get().ask(agent, request, ClusterStatusCollector.TIMEOUT), history::knows);
     }
 
-    /** This agent's status; empty if its event loop does not answer. */
+    /** Returns this agent's status, or empty if its event loop does not respond. */
     public Optional<AgentStatus> snapshot() {
         return snapshots.get();
     }
 
     @Override
     public Optional<HostReport> own() {
-        return snapshot().map(this::report);
+        return snapshot().map(this::toReport);
     }
 
     @Override
@@ -85,7 +92,7 @@ public final class StatusViews implements StatusPageFeed.Source {
         return history.events();
     }
 
-    /** {@return the reports of all hosts; empty if this one's event loop does not answer} */
+    /** Polls all hosts, bypassing the cache. Returns empty if this host's event loop does not respond. */
     public Optional<ClusterReport> all() {
         return all(Duration.ZERO);
     }
@@ -100,19 +107,21 @@ public final class StatusViews implements StatusPageFeed.Source {
     }
 
     private Optional<ClusterReport> collect() {
-        return snapshot()
-                .map(status -> ClusterReport.of(
-                        Stream.concat(Stream.of(ClusterReport.Agent.here(report(status))), ask(status).stream())
-                                .toList(),
-                        Instant.now()));
+        return snapshot().map(status -> {
+            ClusterReport.Agent local = ClusterReport.Agent.here(toReport(status));
+            List<ClusterReport.Agent> agents =
+                    Stream.concat(Stream.of(local), pollPeers(status).stream()).toList();
+            return ClusterReport.of(agents, Instant.now());
+        });
     }
 
-    private List<ClusterReport.Agent> ask(AgentStatus status) {
-        return collector.gather(status.instances().size(), hosts(status)).stream()
+    private List<ClusterReport.Agent> pollPeers(AgentStatus status) {
+        return collector.gather(status.instances().size(), expectedPeers(status)).stream()
                 .map(this::withMaintenance)
                 .toList();
     }
 
+    /** Marks an unresponsive agent as being in maintenance if the member list has that flag for it. */
     private ClusterReport.Agent withMaintenance(ClusterReport.Agent agent) {
         boolean expected = agent.status() == null
                 && members.get().entry(agent.node()).filter(Member::maintenance).isPresent();
@@ -126,8 +135,11 @@ public final class StatusViews implements StatusPageFeed.Source {
                 : agent;
     }
 
-    /** The known agents, and the hosts that only the priorities name and that nobody has forgotten. */
-    private List<PeersStatus.Peer> hosts(AgentStatus status) {
+    /**
+     * Returns the known peers, plus the hosts that are named in the configured VRRP priorities but have never
+     * joined.
+     */
+    private List<PeersStatus.Peer> expectedPeers(AgentStatus status) {
         List<PeersStatus.Peer> known = status.peers().peers();
         Stream<PeersStatus.Peer> unknown = config.get().vrrp().nodes().stream()
                 .filter(name -> status.peers().on()
@@ -139,7 +151,7 @@ public final class StatusViews implements StatusPageFeed.Source {
         return Stream.concat(known.stream(), unknown).toList();
     }
 
-    /** Answers another agent. */
+    /** Handles another agent's status request. */
     public PeerReply answer(PeerRequest.Status request) {
         return own().map(status -> request.brief() ? ReportCodec.brief(status) : JsonCodec.write(status))
                 .<PeerReply>map(status -> new PeerReply.Status(
@@ -147,20 +159,23 @@ public final class StatusViews implements StatusPageFeed.Source {
                 .orElseGet(() -> new PeerReply.NoAnswer("its event loop does not answer"));
     }
 
-    private HostReport report(AgentStatus status) {
-        List<InetAddress> own = ownAddresses();
-        // A scope names an interface of this host, which means nothing to another one.
-        List<String> addresses = own.stream()
+    private HostReport toReport(AgentStatus status) {
+        List<InetAddress> ownAddresses = ownAddresses();
+        // Strip the IPv6 scope id: it names a local interface, which is meaningless on another host.
+        List<String> addresses = ownAddresses.stream()
                 .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
                 .toList();
         String swarmAddress = status.swarm()
                 .map(healing -> healing.round().world().engine().snapshot())
                 .map(SwarmSnapshot::nodeAddress)
                 .orElse("");
-        return HostReport.of(status, addresses, interfaces(config.get(), own, AdvertiseAddress.literal(swarmAddress)));
+        return HostReport.of(
+                status,
+                addresses,
+                addressesByInterface(config.get(), ownAddresses, AdvertiseAddress.literal(swarmAddress)));
     }
 
-    /** Virtual addresses are left out, because they move. */
+    /** Returns this host's routable addresses, without the virtual addresses, which move between hosts. */
     private List<InetAddress> ownAddresses() {
         Set<InetAddress> virtual = config.get().swarm().vips();
         return LocalAddresses.ofThisHost().current().stream()
@@ -172,9 +187,8 @@ public final class StatusViews implements StatusPageFeed.Source {
                 .toList();
     }
 
-    /** {@return the interfaces that VRRP or the Swarm use, with their own addresses} */
-    private static Map<String, List<String>> interfaces(
-            HoldfastConfig config, List<InetAddress> own, @Nullable InetAddress swarmAddress) {
+    /** Returns the names of the interfaces that VRRP runs on, assigns addresses to, or tracks. */
+    private static Set<String> vrrpInterfaceNames(HoldfastConfig config) {
         Set<String> used = new HashSet<>();
         for (InstanceConfig instance : config.vrrp().instances()) {
             used.add(instance.spec().interfaceName());
@@ -184,17 +198,24 @@ public final class StatusViews implements StatusPageFeed.Source {
         config.vrrp()
                 .groups()
                 .forEach(group -> group.track().interfaces().forEach(tracked -> used.add(tracked.name())));
+        return used;
+    }
+
+    /** Returns this host's own addresses in CIDR notation, for each interface that VRRP or the Swarm uses. */
+    private static Map<String, List<String>> addressesByInterface(
+            HoldfastConfig config, List<InetAddress> ownAddresses, @Nullable InetAddress swarmAddress) {
+        Set<String> used = vrrpInterfaceNames(config);
         Map<String, List<String>> interfaces = new HashMap<>();
         try {
             for (NetworkInterface networkInterface :
                     NetworkInterface.networkInterfaces().toList()) {
-                for (InterfaceAddress each : networkInterface.getInterfaceAddresses()) {
-                    InetAddress address = each.getAddress();
-                    if (own.contains(address)
+                for (InterfaceAddress assigned : networkInterface.getInterfaceAddresses()) {
+                    InetAddress address = assigned.getAddress();
+                    if (ownAddresses.contains(address)
                             && (used.contains(networkInterface.getName()) || address.equals(swarmAddress))) {
                         interfaces
                                 .computeIfAbsent(networkInterface.getName(), _ -> new ArrayList<>())
-                                .add(IpAddress.of(address.getAddress()) + "/" + each.getNetworkPrefixLength());
+                                .add(IpAddress.of(address.getAddress()) + "/" + assigned.getNetworkPrefixLength());
                     }
                 }
             }

@@ -1,4 +1,7 @@
-/** Collects the reports of all hosts, and serves them to commands, page and metrics. */
+/**
+ * Collects the status reports of all hosts, and serves them to the command line, the web status page, the
+ * metrics and the alerts. {@code StatusService} is the entry point.
+ */
 @NullMarked
 package dev.holdfast.agent.views;
 

@@ -17,7 +17,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The hosts, networks and witnesses whose loss is simulated, matched against what the agents know. */
+/**
+ * The hosts, networks and witnesses (reference hosts that the healer pings) whose loss {@link WhatIf} simulates.
+ * The operator may identify a host by any of its aliases: agent name, Swarm host name, node id or address. This
+ * class resolves the operator's input to all of them.
+ */
 final class LostNames {
 
     /** All names, addresses and Swarm node ids of the lost hosts and witnesses, in lower case. */
@@ -31,63 +35,70 @@ final class LostNames {
      * @throws IllegalArgumentException if a name is unknown; the message lists what is accepted
      */
     LostNames(List<String> lostNames, ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
-        List<List<String>> hosts = hosts(cluster, managers, nodes);
-        Map<String, Set<IpPrefix>> known = networks(cluster);
+        List<List<String>> hosts = findAliases(cluster, managers, nodes);
+        Map<String, Set<IpPrefix>> knownNetworks = networksByName(cluster);
         for (String lostName : lostNames) {
-            if (known.containsKey(lostName)) {
-                networks.addAll(known.get(lostName));
+            if (knownNetworks.containsKey(lostName)) {
+                networks.addAll(knownNetworks.get(lostName));
             } else if (hosts.stream().flatMap(List::stream).anyMatch(lostName::equalsIgnoreCase)) {
                 names.add(lower(lostName));
             } else {
-                String accepted = Stream.concat(hosts.stream().map(List::getFirst), known.keySet().stream())
+                String accepted = Stream.concat(hosts.stream().map(List::getFirst), knownNetworks.keySet().stream())
                         .distinct()
                         .collect(Collectors.joining(", "));
                 throw new IllegalArgumentException(
                         "no host, witness or network is called '" + lostName + "'. These are known: " + accepted);
             }
         }
-        // The Swarm and the agent may have different names for one host. A shared id or address links them.
-        for (int before = -1; before != names.size(); ) {
-            before = names.size();
-            for (List<String> host : hosts) {
-                if (host.stream().anyMatch(this::has)) {
-                    host.forEach(name -> names.add(lower(name)));
-                }
-            }
-        }
+        addAliases(hosts);
     }
 
-    /** Counts a node as lost because the leader no longer hears it. */
+    /** Adds all aliases of the lost hosts, transitively: a shared id or address links an agent to its Swarm node. */
+    private void addAliases(List<List<String>> hosts) {
+        int previousSize;
+        do {
+            previousSize = names.size();
+            for (List<String> aliases : hosts) {
+                if (aliases.stream().anyMatch(this::has)) {
+                    aliases.forEach(name -> names.add(lower(name)));
+                }
+            }
+        } while (names.size() > previousSize);
+    }
+
+    /** Marks a further node as lost, because the leader could no longer reach it. */
     void addNode(String id) {
         names.add(lower(id));
     }
 
-    /** {@return whether the host or witness with this name, address or node id is lost} */
+    /** Returns whether the host or witness with this name, address or node id is lost. */
     boolean has(String name) {
         return names.contains(lower(name));
     }
 
-    /** {@return whether this address, with or without a prefix length, is on a lost network} */
+    /** Returns whether this address, with or without a prefix length, is on a lost network. */
     boolean hasNetworkOf(String address) {
-        return parse(address)
+        return tryParse(address)
                 .anyMatch(parsed -> networks.stream().anyMatch(network -> network.contains(parsed.address())));
     }
 
-    /** {@return whether that interface of an agent's host is on a lost network} */
+    /** Returns whether the named interface of the agent's host is on a lost network. */
     boolean hasInterface(ClusterReport.Agent agent, String name) {
         return interfaces(agent).getOrDefault(name, List.of()).stream().anyMatch(this::hasNetworkOf);
     }
 
-    /** {@return the loss by the names that healing knows} */
+    /**
+     * Converts this loss to the input of the healer's forecast. {@code masters} are the VRRP MASTERs after the loss.
+     */
     Loss toLoss(ClusterReport cluster, Set<String> masters) {
         List<SwarmReport.Node> nodes = cluster.agents().stream()
                 .flatMap(agent -> agent.swarm().stream())
                 .flatMap(LostNames::nodes)
                 .toList();
         return new Loss(
-                lost(nodes.stream().map(SwarmReport.Node::id)),
-                lost(cluster.agents().stream().map(ClusterReport.Agent::name)),
-                lost(witnesses(cluster).map(SwarmReport.Asked::name)),
+                filterLost(nodes.stream().map(SwarmReport.Node::id)),
+                filterLost(cluster.agents().stream().map(ClusterReport.Agent::name)),
+                filterLost(witnesses(cluster).map(SwarmReport.Asked::name)),
                 nodes.stream()
                         .filter(node -> hasNetworkOf(node.address()))
                         .map(SwarmReport.Node::id)
@@ -95,17 +106,17 @@ final class LostNames {
                 masters);
     }
 
-    private Set<String> lost(Stream<String> all) {
-        return all.filter(this::has).collect(Collectors.toSet());
+    private Set<String> filterLost(Stream<String> candidates) {
+        return candidates.filter(this::has).collect(Collectors.toSet());
     }
 
-    /** A report lists all managers, but only the first nodes. */
+    /** Returns the nodes and the managers of a report. The list of nodes is truncated, so it may lack a manager. */
     private static Stream<SwarmReport.Node> nodes(SwarmReport swarm) {
         return Stream.concat(
                 swarm.nodes().stream(),
                 swarm.managers().stream()
-                        .map(one -> new SwarmReport.Node(
-                                one.id(), one.hostname(), SwarmForecast.address(one.toManager()))));
+                        .map(manager -> new SwarmReport.Node(
+                                manager.id(), manager.hostname(), SwarmForecast.address(manager.toManager()))));
     }
 
     private static Stream<SwarmReport.Asked> witnesses(ClusterReport cluster) {
@@ -118,59 +129,57 @@ final class LostNames {
         return agent.status() == null ? Map.of() : agent.status().interfaces();
     }
 
-    /** Each item has the names of one host or witness. */
-    private static List<List<String>> hosts(
+    /** Returns one list of aliases for each agent, Swarm node, manager and witness. */
+    private static List<List<String>> findAliases(
             ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
         List<Stream<String>> hosts = new ArrayList<>();
         for (ClusterReport.Agent agent : cluster.agents()) {
-            hosts.add(Stream.concat(
-                    Stream.of(
-                            agent.name(),
-                            agent.address(),
-                            agent.swarm().map(SwarmReport::nodeId).orElse("")),
-                    interfaces(agent).values().stream()
-                            .flatMap(List::stream)
-                            .map(address -> address.replaceFirst("/.*", ""))));
+            String nodeId = agent.swarm().map(SwarmReport::nodeId).orElse("");
+            Stream<String> addresses = interfaces(agent).values().stream()
+                    .flatMap(List::stream)
+                    .map(address -> address.replaceFirst("/.*", ""));
+            hosts.add(Stream.concat(Stream.of(agent.name(), agent.address(), nodeId), addresses));
         }
         nodes.forEach(node -> hosts.add(Stream.of(node.hostname(), node.id(), node.address())));
         managers.forEach(
                 manager -> hosts.add(Stream.of(manager.hostname(), manager.id(), SwarmForecast.address(manager))));
         witnesses(cluster).forEach(witness -> hosts.add(Stream.of(witness.name(), witness.address())));
-        // Fresh hosts often share a host name, which then identifies none of them.
+        // Newly installed hosts often share a default host name, which then identifies none of them.
         Set<String> ambiguous = new HashSet<>(Set.of("", "0.0.0.0", "127.0.0.1"));
+        ambiguous.addAll(findDuplicates(
+                nodes.stream().filter(Placements.Node::takesTasks).map(Placements.Node::hostname)));
         ambiguous.addAll(
-                repeated(nodes.stream().filter(Placements.Node::takesTasks).map(Placements.Node::hostname)));
-        ambiguous.addAll(repeated(managers.stream().filter(Manager::isReached).map(Manager::hostname)));
+                findDuplicates(managers.stream().filter(Manager::isReached).map(Manager::hostname)));
         return hosts.stream()
                 .map(host -> host.filter(name -> !ambiguous.contains(name)).toList())
                 .filter(host -> !host.isEmpty())
                 .toList();
     }
 
-    private static List<String> repeated(Stream<String> names) {
-        Set<String> seen = new HashSet<>();
-        return names.filter(name -> !seen.add(name)).toList();
+    private static List<String> findDuplicates(Stream<String> names) {
+        Set<String> unique = new HashSet<>();
+        return names.filter(name -> !unique.add(name)).toList();
     }
 
-    /** A network is known by its prefix, and by the name of each interface on it. */
-    private static Map<String, Set<IpPrefix>> networks(ClusterReport cluster) {
+    /** Returns the hosts' networks, keyed both by CIDR prefix and by the name of each interface on them. */
+    private static Map<String, Set<IpPrefix>> networksByName(ClusterReport cluster) {
         Map<String, Set<IpPrefix>> networks = new TreeMap<>();
         for (ClusterReport.Agent agent : cluster.agents()) {
-            interfaces(agent)
-                    .forEach((name, addresses) -> addresses.stream()
-                            .flatMap(LostNames::parse)
-                            .map(address -> IpPrefix.containing(address.address(), address.prefixLength()))
-                            .forEach(prefix -> {
-                                networks.computeIfAbsent(name, _ -> new HashSet<>())
-                                        .add(prefix);
-                                networks.computeIfAbsent(prefix.address() + "/" + prefix.length(), _ -> new HashSet<>())
-                                        .add(prefix);
-                            }));
+            interfaces(agent).forEach((interfaceName, addresses) -> {
+                for (VipAddress address :
+                        addresses.stream().flatMap(LostNames::tryParse).toList()) {
+                    IpPrefix prefix = IpPrefix.containing(address.address(), address.prefixLength());
+                    String cidr = prefix.address() + "/" + prefix.length();
+                    networks.computeIfAbsent(interfaceName, _ -> new HashSet<>())
+                            .add(prefix);
+                    networks.computeIfAbsent(cidr, _ -> new HashSet<>()).add(prefix);
+                }
+            });
         }
         return networks;
     }
 
-    private static Stream<VipAddress> parse(String address) {
+    private static Stream<VipAddress> tryParse(String address) {
         try {
             return Stream.of(VipAddress.parse(address));
         } catch (IllegalArgumentException e) {

@@ -9,35 +9,37 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.util.List;
 
 /**
- * Whether the Swarm keeps its quorum after a loss.
+ * Predicts whether the Swarm would keep its Raft quorum after a simulated loss. Part of {@link WhatIf}.
  *
- * @param managers how many there are now
- * @param left how many of them still reach each other
- * @param text the same as a sentence
+ * @param managers the current number of managers
+ * @param left the number of managers that could still reach each other
+ * @param text the forecast as a sentence for operators
  */
 public record SwarmForecast(boolean keepsQuorum, int managers, int left, String text) {
 
     static SwarmForecast of(List<Manager> managers, LostNames loss) {
-        List<Manager> left =
+        List<Manager> reachable =
                 managers.stream().filter(manager -> isReached(manager, loss)).toList();
-        boolean anyRuns = managers.stream().anyMatch(manager -> manager.isReached() && !loss.has(manager.id()));
+        boolean anySurvives = managers.stream().anyMatch(manager -> manager.isReached() && !loss.has(manager.id()));
         // A manager without a network still reaches itself.
-        int count = Math.max(left.size(), anyRuns ? 1 : 0);
+        int count = Math.max(reachable.size(), anySurvives ? 1 : 0);
         Quorum quorum = new Quorum(managers.size(), count);
         String numbers = "Reachable managers: %d of %d; needed: %d.".formatted(count, managers.size(), quorum.needed());
         if (!quorum.holds()) {
             return new SwarmForecast(false, managers.size(), count, "The Swarm loses its quorum. " + numbers);
         }
-        boolean elects = managers.size() > 1 && left.stream().noneMatch(Manager::leader);
+        boolean needsElection = managers.size() > 1 && reachable.stream().noneMatch(Manager::leader);
         return new SwarmForecast(
                 true,
                 managers.size(),
                 count,
-                "The Swarm keeps its quorum" + (elects ? " and elects a new leader within about 20 s. " : ". ")
+                "The Swarm keeps its quorum" + (needsElection ? " and elects a new leader within about 20 s. " : ". ")
                         + numbers);
     }
 
-    /** {@return the managers as the first agent with a leader lists them; empty if no agent sees a leader} */
+    /**
+     * Returns the managers as listed by the first agent whose Swarm has a leader, or an empty list if there is none.
+     */
     static List<Manager> managers(ClusterReport cluster) {
         return cluster.agents().stream()
                 .flatMap(agent -> agent.swarm().stream())
@@ -48,7 +50,7 @@ public record SwarmForecast(boolean keepsQuorum, int managers, int left, String 
                 .toList();
     }
 
-    /** {@return whether other hosts still reach that manager} */
+    /** Returns whether other hosts could still reach the manager after the loss. */
     static boolean isReached(Manager manager, LostNames loss) {
         return manager.isReached() && !loss.has(manager.id()) && !loss.hasNetworkOf(address(manager));
     }

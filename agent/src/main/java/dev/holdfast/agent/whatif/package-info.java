@@ -1,4 +1,8 @@
-/** {@code holdfast whatif}: predicts what the loss of hosts, a network or a witness would do. Pure: it works on the status of all agents. */
+/**
+ * Implements {@code holdfast whatif}, which predicts how the loss of hosts or networks would affect the virtual
+ * addresses, the Swarm's quorum and the services. It works on the agents' status reports and changes nothing.
+ * {@code WhatIf} is the entry point.
+ */
 @NullMarked
 package dev.holdfast.agent.whatif;
 

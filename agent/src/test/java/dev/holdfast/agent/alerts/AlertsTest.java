@@ -38,15 +38,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Against a real HTTP server and real commands. */
+/** Tests the delivery of alert messages to a real local HTTP server and to real shell commands. */
 @Timeout(120)
 class AlertsTest {
-    private static final Duration LONG = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private record Request(String target, Headers headers, String body) {}
 
     private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
-    private final Queue<Integer> answers = new ConcurrentLinkedQueue<>();
+    private final Queue<Integer> responseCodes = new ConcurrentLinkedQueue<>();
     private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
     AlertsTest() throws IOException {
@@ -57,7 +57,7 @@ class AlertsTest {
                         exchange.getRequestHeaders(),
                         new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
                 exchange.getResponseHeaders().add("Location", "/elsewhere");
-                exchange.sendResponseHeaders(Objects.requireNonNullElse(answers.poll(), 204), -1);
+                exchange.sendResponseHeaders(Objects.requireNonNullElse(responseCodes.poll(), 204), -1);
             }
         });
         server.start();
@@ -68,12 +68,12 @@ class AlertsTest {
         server.stop(0);
     }
 
-    private static Webhook at(int port, Format format) {
+    private static Webhook webhookOnPort(int port, Format format) {
         return new Webhook(URI.create("http://me:p%40ss@127.0.0.1:" + port + "/hush?a=%2F"), format);
     }
 
     private Webhook webhook(Format format) {
-        return at(server.getAddress().getPort(), format);
+        return webhookOnPort(server.getAddress().getPort(), format);
     }
 
     private static Program shell(String line) {
@@ -90,8 +90,8 @@ class AlertsTest {
             SLACK | {"text":"Holdfast: Well\\n&lt;!here&gt; é?"}
             NTFY  | <!here> é?
             """)
-    void formats(Format format, String body) throws InterruptedException {
-        assertThat(Delivery.attempt(webhook(format), message("<!here> é\r"), LONG))
+    void postsSanitizedMessageInTheConfiguredFormat(Format format, String body) throws InterruptedException {
+        assertThat(Delivery.attempt(webhook(format), message("<!here> é\r"), TIMEOUT))
                 .isEmpty();
         Request request = requests.take();
         assertThat(request.body()).isEqualTo(body);
@@ -101,32 +101,32 @@ class AlertsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {302, 307, 401, 404, 429, 503})
-    void aRefusalIsNamedWithoutTheUrl(int status) throws InterruptedException {
-        answers.add(status);
-        assertThat(Delivery.attempt(webhook(Format.JSON), message("x"), LONG).orElseThrow())
+    void reportsHttpErrorWithoutRetryingOrRevealingTheUrl(int status) throws InterruptedException {
+        responseCodes.add(status);
+        assertThat(Delivery.attempt(webhook(Format.JSON), message("x"), TIMEOUT).orElseThrow())
                 .hasToString("the receiver answers with status " + status + " [http-status]");
         assertThat(requests).hasSize(1);
     }
 
     @Test
-    void backToBackMessagesNeverUseAClosedConnection() throws InterruptedException {
+    void neverReusesClosedConnectionForConsecutiveMessages() throws InterruptedException {
         for (int i = 0; i < 300; i++) {
-            assertThat(Delivery.attempt(webhook(Format.NTFY), message("x"), LONG))
+            assertThat(Delivery.attempt(webhook(Format.NTFY), message("x"), TIMEOUT))
                     .isEmpty();
         }
     }
 
     @Test
-    void aProbeSendsNothing() throws InterruptedException {
-        assertThat(Delivery.probe(webhook(Format.JSON), LONG)).isEmpty();
-        assertThat(Delivery.probe(at(1, Format.JSON), LONG)).isPresent();
+    void probesWithoutSendingARequest() throws InterruptedException {
+        assertThat(Delivery.probe(webhook(Format.JSON), TIMEOUT)).isEmpty();
+        assertThat(Delivery.probe(webhookOnPort(1, Format.JSON), TIMEOUT)).isPresent();
         assertThat(requests).isEmpty();
     }
 
     @Test
-    void whatHangsTimesOut() throws Exception {
-        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            for (var receiver : List.of(at(silent.getLocalPort(), Format.JSON), shell("sleep 600"))) {
+    void timesOutOnHangingWebhookOrCommand() throws Exception {
+        try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            for (var receiver : List.of(webhookOnPort(unresponsive.getLocalPort(), Format.JSON), shell("sleep 600"))) {
                 assertThat(Delivery.attempt(receiver, message("x"), Duration.ofMillis(200)))
                         .isPresent();
             }
@@ -134,23 +134,23 @@ class AlertsTest {
     }
 
     @Test
-    void aCommandGetsTheMessageAsInputAndInItsEnvironment(@TempDir Path folder) throws Exception {
+    void passesMessageToCommandOnStdinAndInEnvironment(@TempDir Path folder) throws Exception {
         Path out = folder.resolve("out");
         assertThat(Delivery.attempt(
                         shell("{ cat; echo \"$HOLDFAST_KIND $HOLDFAST_LEVEL $HOLDFAST_TEXT\"; } >" + out),
                         message("~!$(id)"),
-                        LONG))
+                        TIMEOUT))
                 .isEmpty();
         assertThat(out).hasContent("Holdfast: Well\n ~!$(id)\nresolved ok ~!$(id)");
     }
 
     @Test
-    void aFailureStaysUntilThatReceiverTakesAMessage(@TempDir Path folder) throws InterruptedException {
+    void keepsFailureUntilTheSameReceiverAcceptsAMessage(@TempDir Path folder) throws InterruptedException {
         try (Scheduler scheduler = new Scheduler()) {
             Alerts alerts = new Alerts(new Recorder(folder, () -> "a", () -> null, scheduler), scheduler);
             alerts.apply(
                     new AlertsConfig(Optional.of(webhook(Format.JSON)), Optional.of(shell("echo hush >&2; exit 7"))));
-            answers.add(500);
+            responseCodes.add(500);
             assertThat(alerts.test("a").trials()).hasSize(2);
             assertThat(alerts.status().failing()).containsOnlyKeys("alerts.url", "alerts.command");
             assertThat(alerts.test("a").trials().getFirst().failure()).isEmpty();

@@ -51,9 +51,10 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
+/** Tests the Prometheus output for a sample agent status, whose counters have distinct values. */
 class AgentMetricsTest {
     @Test
-    void theNamesAndLabelsAreThoseThatDashboardsRelyOn() {
+    void exportsTheDocumentedNamesAndLabels() {
         String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape();
         assertThat(text.lines())
                 .contains(
@@ -101,7 +102,7 @@ class AgentMetricsTest {
     }
 
     @Test
-    void everyNameHasHelpAndTypeOnce() {
+    void writesHelpAndTypeOncePerMetric() {
         String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape();
         List<String> types =
                 text.lines().filter(line -> line.startsWith("# TYPE holdfast_")).toList();
@@ -111,17 +112,18 @@ class AgentMetricsTest {
     }
 
     @Test
-    void metersGoAndReturnWithWhatTheyMeasure() {
-        AtomicReference<AgentStatus> now = new AtomicReference<>(status());
-        AgentMetrics metrics = new AgentMetrics(() -> Optional.ofNullable(now.get()), Optional::empty, () -> false);
-        List<String> first = ours(metrics);
-        now.set(null);
-        assertThat(ours(metrics)).containsExactly("holdfast_up 0.0");
-        now.set(status());
-        assertThat(ours(metrics)).hasSizeGreaterThan(100).isEqualTo(first);
+    void removesAndRestoresMetersWithTheirSource() {
+        AtomicReference<AgentStatus> currentStatus = new AtomicReference<>(status());
+        AgentMetrics metrics =
+                new AgentMetrics(() -> Optional.ofNullable(currentStatus.get()), Optional::empty, () -> false);
+        List<String> first = holdfastSamples(metrics);
+        currentStatus.set(null);
+        assertThat(holdfastSamples(metrics)).containsExactly("holdfast_up 0.0");
+        currentStatus.set(status());
+        assertThat(holdfastSamples(metrics)).hasSizeGreaterThan(100).isEqualTo(first);
     }
 
-    private static List<String> ours(AgentMetrics metrics) {
+    private static List<String> holdfastSamples(AgentMetrics metrics) {
         return metrics.scrape()
                 .lines()
                 .filter(line -> line.startsWith("holdfast_"))
@@ -129,33 +131,33 @@ class AgentMetricsTest {
     }
 
     @Test
-    void withoutAnAnswerOnlyThatIsSaid() {
+    void exportsOnlyUpGaugeWhenAgentDoesNotRespond() {
         String text = new AgentMetrics(Optional::empty, Optional::empty, () -> false).scrape();
         assertThat(text.lines().filter(line -> line.startsWith("holdfast_"))).containsExactly("holdfast_up 0.0");
     }
 
     @Test
-    void whereItIsWantedDashboardsOfKeepalivedExporterFindTheirNames() {
-        String common = "{iname=\"VI_1\",intf=\"eth0\",vrid=\"51\"} ";
+    void exportsKeepalivedExporterNamesOnlyWhenEnabled() {
+        String labels = "{iname=\"VI_1\",intf=\"eth0\",vrid=\"51\"} ";
         String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> true).scrape();
         assertThat(text.lines())
                 .contains(
                         "keepalived_up 1.0",
                         "keepalived_vrrp_state{iname=\"VI_1\",intf=\"eth0\",ip_address=\"10.0.0.70/24\",vrid=\"51\"} 2.0",
-                        "keepalived_advertisements_received_total" + common + "34.0",
-                        "keepalived_advertisements_sent_total" + common + "12.0",
-                        "keepalived_become_master_total" + common + "4.0",
-                        "keepalived_release_master_total" + common + "3.0",
-                        "keepalived_priority_zero_received_total" + common + "2.0",
-                        "keepalived_priority_zero_sent_total" + common + "1.0",
-                        "keepalived_packet_length_errors_total" + common + "0.0",
-                        "keepalived_ip_ttl_errors_total" + common + "0.0",
-                        "keepalived_invalid_type_received_total" + common + "0.0",
-                        "keepalived_address_list_errors_total" + common + "0.0",
-                        "keepalived_advertisements_interval_errors_total" + common + "0.0",
-                        "keepalived_authentication_invalid_total" + common + "0.0",
-                        "keepalived_authentication_mismatch_total" + common + "0.0",
-                        "keepalived_authentication_failure_total" + common + "5.0",
+                        "keepalived_advertisements_received_total" + labels + "34.0",
+                        "keepalived_advertisements_sent_total" + labels + "12.0",
+                        "keepalived_become_master_total" + labels + "4.0",
+                        "keepalived_release_master_total" + labels + "3.0",
+                        "keepalived_priority_zero_received_total" + labels + "2.0",
+                        "keepalived_priority_zero_sent_total" + labels + "1.0",
+                        "keepalived_packet_length_errors_total" + labels + "0.0",
+                        "keepalived_ip_ttl_errors_total" + labels + "0.0",
+                        "keepalived_invalid_type_received_total" + labels + "0.0",
+                        "keepalived_address_list_errors_total" + labels + "0.0",
+                        "keepalived_advertisements_interval_errors_total" + labels + "0.0",
+                        "keepalived_authentication_invalid_total" + labels + "0.0",
+                        "keepalived_authentication_mismatch_total" + labels + "0.0",
+                        "keepalived_authentication_failure_total" + labels + "5.0",
                         "keepalived_script_status{name=\"api\"} 0.0",
                         "keepalived_script_state{name=\"api\"} 0.0",
                         "# TYPE keepalived_vrrp_state gauge",
@@ -169,19 +171,19 @@ class AgentMetricsTest {
                 .doesNotContain("keepalived_");
     }
 
-    /** One of everything, so that no family is empty. */
+    /** Returns a status that yields at least one sample of every metric. */
     static AgentStatus everything() {
-        AgentStatus some = status();
+        AgentStatus base = status();
         TrackerStatus file = new TrackerStatus("load", TrackerKind.FILE, RiseFall.State.UP, 7, "7");
         return new AgentStatus(
-                some.node(),
-                some.version(),
-                some.configuration(),
-                some.instances(),
-                some.vrrp(),
-                some.strayRejects(),
-                List.of(some.trackers().getFirst(), file),
-                some.hooks(),
+                base.node(),
+                base.version(),
+                base.configuration(),
+                base.instances(),
+                base.vrrp(),
+                base.strayRejects(),
+                List.of(base.trackers().getFirst(), file),
+                base.hooks(),
                 Optional.of(healing(Reports.answered(
                         Reports.world(SwarmState.HAS_LEADER, null, 0)
                                 .after(new Observation.Routers(
@@ -190,11 +192,11 @@ class AgentMetricsTest {
                                                 "10.0.0.53", Serving.Kind.SERVICE, Serving.Part.OUT, null)))),
                         new Question.Services(),
                         new ApiReply.Ok<>(new Workload(List.of(), List.of(), true))))),
-                some.peers(),
-                some.alerts(),
-                some.settings(),
-                some.maintenance(),
-                some.process(),
+                base.peers(),
+                base.alerts(),
+                base.settings(),
+                base.maintenance(),
+                base.process(),
                 List.of());
     }
 
@@ -254,9 +256,9 @@ class AgentMetricsTest {
                 List.of());
     }
 
-    /** On a virtual thread, where the HTTP server answers, writing them is a hundred times the garbage. */
+    /** The HTTP server uses virtual threads, on which a scrape would allocate a hundred times as much memory. */
     @Test
-    void areWrittenOnAPlatformThreadWhoeverAsks() throws InterruptedException {
+    void scrapesOnPlatformThreadWhenCalledFromVirtualThread() throws InterruptedException {
         AtomicReference<Thread> writer = new AtomicReference<>();
         AgentMetrics metrics = new AgentMetrics(
                 () -> {
@@ -278,7 +280,7 @@ class AgentMetricsTest {
     }
 
     @Test
-    void everyRefusalAndEveryActionIsCounted() {
+    void countsEveryRefusalAndEveryAction() {
         String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape();
         assertThat(text).contains("holdfast_swarm_heal_refusals_total{reason=\"better-candidate\"} 2.0");
         assertThat(EnumSet.complementOf(EnumSet.of(Action.FORCE)))
@@ -286,7 +288,7 @@ class AgentMetricsTest {
     }
 
     @Test
-    void aReportSurvivesItsJsonAlsoInBrief() throws IOException {
+    void roundTripsReportThroughFullAndBriefJson() throws IOException {
         HostReport report = HostReport.of(everything(), List.of("10.0.0.1"), Map.of());
         assertThat(JsonCodec.read(JsonCodec.write(report), HostReport.class)).isEqualTo(report);
         assertThat(ReportCodec.read("b", ReportCodec.brief(report))

@@ -7,13 +7,15 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The tables of metrics, from a scrape. */
+/** Generates the documentation's tables of metrics from a real scrape, so that they cannot drift from the code. */
 public final class MetricReference {
-    private static final Pattern FAMILY = Pattern.compile("# HELP (\\w+) (.*)\n# TYPE \\w+ (\\w+)\n(.*)");
+    private static final Pattern FAMILY =
+            Pattern.compile("# HELP (?<name>\\w+) (?<help>.*)\n# TYPE \\w+ (?<type>\\w+)\n(?<sample>.*)");
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
 
     private MetricReference() {}
 
+    /** Returns a Markdown table of the metrics whose names start with the prefix. */
     public static String table(String prefix) {
         String scrape = new AgentMetrics(() -> Optional.of(AgentMetricsTest.everything()), Optional::empty, () -> true)
                 .scrape();
@@ -21,12 +23,12 @@ public final class MetricReference {
                 List.of("metric", "labels", "type", "what it is"),
                 FAMILY.matcher(scrape)
                         .results()
-                        .filter(family -> family.group(1).startsWith(prefix))
+                        .filter(family -> family.group("name").startsWith(prefix))
                         .map(family -> List.of(
-                                Markdown.code(family.group(1)),
-                                labels(family.group(4)),
-                                family.group(3),
-                                family.group(2)))
+                                Markdown.code(family.group("name")),
+                                labels(family.group("sample")),
+                                family.group("type"),
+                                family.group("help")))
                         .sorted(Comparator.comparing(List::getFirst)));
     }
 

@@ -23,16 +23,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What an agent calls wrong with its own host; the engine's part is in the tests on hosts. */
+/**
+ * Tests the problems that an agent derives from its own status. VRRP problems are covered by the end-to-end
+ * tests.
+ */
 class HostFindingsTest {
     private static AgentStatus status(
-            AgentStatus.Configuration configuration, List<HookCounters.Totals.Failing> failing, boolean httpOpen) {
-        return status(configuration, failing, httpOpen, Optional.empty());
+            AgentStatus.Configuration configuration, List<HookCounters.Totals.Failing> failingHooks, boolean httpOpen) {
+        return status(configuration, failingHooks, httpOpen, Optional.empty());
     }
 
     private static AgentStatus status(
             AgentStatus.Configuration configuration,
-            List<HookCounters.Totals.Failing> failing,
+            List<HookCounters.Totals.Failing> failingHooks,
             boolean httpOpen,
             Optional<AgentStatus.Healing> swarm) {
         return new AgentStatus(
@@ -43,7 +46,7 @@ class HostFindingsTest {
                 new EngineStatus(List.of(), Optional.empty()),
                 Map.of(),
                 List.of(),
-                new HookCounters.Totals(Map.of(), Map.of(), Map.of(), failing),
+                new HookCounters.Totals(Map.of(), Map.of(), Map.of(), failingHooks),
                 swarm,
                 PeersStatus.OFF,
                 AlertStatus.OFF,
@@ -54,15 +57,17 @@ class HostFindingsTest {
     }
 
     @Test
-    void whatTheAgentKnowsOfItsFileHooksAndPortIsToldTheWorstFirst() {
-        ConfigWarning forces = new ConfigWarning(
+    void listsConfigurationHookAndPortProblemsMostSevereFirst() {
+        ConfigWarning problemWarning = new ConfigWarning(
                 WarningReason.SCRIPT_FORCES_SWARM, new Position("h.conf", 7), "notify", "forces a Swarm");
-        ConfigWarning note =
+        ConfigWarning harmlessWarning =
                 new ConfigWarning(WarningReason.NOT_CARRIED_OVER, new Position("h.conf", 1), "router_id", "a label");
 
         assertThat(HostFindings.of(status(
                         new AgentStatus.Configuration(
-                                "h.conf", List.of(note, forces), Optional.of("h.conf:3: priority = 300")),
+                                "h.conf",
+                                List.of(harmlessWarning, problemWarning),
+                                Optional.of("h.conf:3: priority = 300")),
                         List.of(new HookCounters.Totals.Failing("VI_1", "hook /x for MASTER failed: exit status 1")),
                         false)))
                 .extracting(Finding::code)
@@ -71,7 +76,7 @@ class HostFindingsTest {
     }
 
     @Test
-    void nothingIsWrongWithAHostThatWorks() {
+    void findsNothingOnHealthyHost() {
         assertThat(HostFindings.of(
                         status(new AgentStatus.Configuration("h.conf", List.of(), Optional.empty()), List.of(), true)))
                 .isEmpty();
@@ -85,23 +90,23 @@ class HostFindingsTest {
         "DOCKER_DOWN, PERMISSION_DENIED, 0, docker-down",
         "DOCKER_DOWN, NOT_RUNNING, 600, ''"
     })
-    void anEngineThatSaysNothingOfTheSwarmIsNotWell(
-            SwarmState state, ConnectionFault fault, int seconds, String problem) {
-        assertThat(findings(Reports.world(state, fault, seconds)).stream()
-                        .map(found -> found.code().label())
+    void reportsUnknownSwarmStateDependingOnCauseAndDuration(
+            SwarmState state, ConnectionFault fault, int secondsInState, String expectedCode) {
+        assertThat(findings(Reports.world(state, fault, secondsInState)).stream()
+                        .map(finding -> finding.code().label())
                         .collect(Collectors.joining()))
-                .isEqualTo(problem);
+                .isEqualTo(expectedCode);
     }
 
     @Test
-    void aMasterWithoutDockerSaysHowToMoveTheAddress() {
-        World down = Reports.polled(
+    void suggestsHandOverOnlyOnMasterWhenDockerIsDown() {
+        World dockerDown = Reports.polled(
                 Reports.world(SwarmState.HAS_LEADER, null, 0), SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING, 0);
-        assertThat(findings(down.after(new Observation.Mastership(true))))
+        assertThat(findings(dockerDown.after(new Observation.Mastership(true))))
                 .singleElement()
                 .asString()
                 .contains("Without track.swarm the address stays here", "holdfast handover");
-        assertThat(findings(down))
+        assertThat(findings(dockerDown))
                 .singleElement()
                 .asString()
                 .contains("Docker does not answer on a")

@@ -29,7 +29,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Reports from JSON that names only what matters to a test. They pass the real codec. */
+/**
+ * Test fixtures for status reports and for the healer's {@link World}. A test writes only the JSON fields that
+ * matter to it; this class adds the required ones and parses the result with the production codec.
+ */
 public final class Reports {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -51,36 +54,41 @@ public final class Reports {
         }
     }
 
-    /** {@return a host's status, with all that it must have} */
+    /** Adds the missing required fields to the JSON of a {@link HostReport}, in place. */
     public static JsonNode host(JsonNode status) {
-        fill(status, "{'config': {}, 'peers': {'enabled': true}}");
+        addDefaults(status, "{'config': {}, 'peers': {'enabled': true}}");
         status.path("instances")
-                .forEach(each ->
-                        fill(each, "{'state': 'BACKUP', 'since': '2020-01-01T00:00:00Z', 'transport': 'multicast'}"));
+                .forEach(instance -> addDefaults(
+                        instance, "{'state': 'BACKUP', 'since': '2020-01-01T00:00:00Z', 'transport': 'multicast'}"));
         swarm(status.path("swarm"));
         return status;
     }
 
+    /** Adds the missing required fields to the JSON of a {@link SwarmReport}, in place. */
     public static JsonNode swarm(JsonNode swarm) {
-        return fill(swarm, "{'policy': 'guarded', 'plan': 'nothing-to-do', 'lineage': {}}");
+        return addDefaults(swarm, "{'policy': 'guarded', 'plan': 'nothing-to-do', 'lineage': {}}");
     }
 
-    public static ClusterReport cluster(JsonNode all, Instant now) {
-        for (JsonNode agent : all.path("agents")) {
+    /**
+     * Builds a cluster report from JSON with an {@code agents} array. The address "this host" marks the local agent.
+     */
+    public static ClusterReport cluster(JsonNode cluster, Instant now) {
+        for (JsonNode agent : cluster.path("agents")) {
             host(agent.path("status"));
-            fill(agent, "{'self': " + agent.path("address").asText().equals("this host") + "}");
+            addDefaults(agent, "{'self': " + agent.path("address").asText().equals("this host") + "}");
         }
-        return ClusterReport.of(List.of(read(all.path("agents"), ClusterReport.Agent[].class)), now);
+        return ClusterReport.of(List.of(read(cluster.path("agents"), ClusterReport.Agent[].class)), now);
     }
 
-    private static JsonNode fill(JsonNode node, String defaults) {
+    /** Adds the fields of {@code defaults}, which is JSON with single quotes, that the node lacks. */
+    private static JsonNode addDefaults(JsonNode node, String defaults) {
         if (node instanceof ObjectNode object) {
             parse(defaults.replace('\'', '"')).forEachEntry(object::putIfAbsent);
         }
         return node;
     }
 
-    /** {@return the world of a host whose engine has been in that state for so long} */
+    /** Returns the world of a host on which Docker has reported the given state for the given time. */
     public static World world(SwarmState state, ConnectionFault fault, int seconds) {
         World world = World.start(
                 new Moment(0, Instant.EPOCH),
@@ -90,8 +98,12 @@ public final class Reports {
         return polled(world, state, fault, seconds);
     }
 
+    /**
+     * Returns the world after Docker has been polled once per second for the given time, always with the same
+     * result.
+     */
     public static World polled(World before, SwarmState state, ConnectionFault fault, int seconds) {
-        var seen = new SwarmSnapshot(
+        var snapshot = new SwarmSnapshot(
                 state,
                 "",
                 fault,
@@ -105,17 +117,20 @@ public final class Reports {
                 SwarmSnapshot.LocalState.OTHER);
         World world = before;
         for (int i = 0; i <= seconds; i++) {
-            world = answered(world, new Question.Poll(), new Engine.Reading(seen, "", false));
+            world = answered(world, new Question.Poll(), new Engine.Reading(snapshot, "", false));
         }
         return answered(world, new Question.Disk(), Storage.WELL);
     }
 
-    /** {@return the world a second later, in which so many of the nodes with a manager's role are in raft} */
-    public static World withManagers(World world, int inRaft, int byRole) {
-        List<Manager> managers = IntStream.rangeClosed(1, inRaft)
+    /**
+     * Returns the world one second later, when {@code managerCount} nodes have the manager role and {@code voterCount} of them
+     * vote.
+     */
+    public static World withManagers(World world, int voterCount, int managerCount) {
+        List<Manager> managers = IntStream.rangeClosed(1, voterCount)
                 .mapToObj(i -> new Manager("n" + i, "m" + i, null, "reachable", i == 1))
                 .toList();
-        List<SwarmNode> nodes = IntStream.rangeClosed(1, byRole)
+        List<SwarmNode> nodes = IntStream.rangeClosed(1, managerCount)
                 .mapToObj(i -> new SwarmNode(
                         "n" + i,
                         "m" + i,
@@ -125,10 +140,10 @@ public final class Reports {
                         "",
                         1,
                         Set.of(),
-                        i <= inRaft ? managers.get(i - 1) : null,
+                        i <= voterCount ? managers.get(i - 1) : null,
                         SwarmNode.Traits.NONE))
                 .toList();
-        var seen = new SwarmSnapshot(
+        var snapshot = new SwarmSnapshot(
                 SwarmState.HAS_LEADER,
                 "",
                 null,
@@ -140,13 +155,13 @@ public final class Reports {
                 0,
                 EngineFault.NONE,
                 SwarmSnapshot.LocalState.OTHER);
-        return answered(world, new Question.Poll(), new Engine.Reading(seen, "", false));
+        return answered(world, new Question.Poll(), new Engine.Reading(snapshot, "", false));
     }
 
-    /** {@return the world a second later, with one more answer} */
-    public static <T> World answered(World world, Question<T> question, T answer) {
+    /** Returns the world one second later, when the query has returned the given result. */
+    public static <T> World answered(World world, Question<T> query, T result) {
         Moment now = world.now().plus(Duration.ofSeconds(1));
         return world.after(new Observation.Tick(now, Hosts.NONE))
-                .after(new Observation.Answered<>(question, answer, now, now));
+                .after(new Observation.Answered<>(query, result, now, now));
     }
 }

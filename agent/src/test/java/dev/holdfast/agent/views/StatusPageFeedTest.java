@@ -22,16 +22,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/** Tests when the status page's feed polls and publishes, with a real scheduler and a fake source. */
 @Timeout(60)
 class StatusPageFeedTest {
-    private static final Duration LONG = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private final Scripted source = new Scripted();
+    private final FakeSource source = new FakeSource();
     private final Scheduler scheduler = new Scheduler();
-    private final StatusPageFeed view = new StatusPageFeed(source, scheduler);
+    private final StatusPageFeed feed = new StatusPageFeed(source, scheduler);
 
-    /** One other agent, which answers, does not, or holds everybody up. */
-    private static final class Scripted implements StatusPageFeed.Source {
+    /** Simulates this host, "a", and one peer, "b". A test can make either of them fail or hang. */
+    private static final class FakeSource implements StatusPageFeed.Source {
         private final AtomicInteger adverts = new AtomicInteger();
         private final AtomicInteger asked = new AtomicInteger();
         private final CountDownLatch gate = new CountDownLatch(1);
@@ -74,7 +75,7 @@ class StatusPageFeedTest {
     void close() {
         source.gate.countDown();
         scheduler.close();
-        view.close();
+        feed.close();
     }
 
     private static JsonNode read(Optional<Feed.Version> version) throws Exception {
@@ -82,8 +83,8 @@ class StatusPageFeedTest {
     }
 
     @Test
-    void theWholeClusterIsThisAgentAndThoseItAsks() throws Exception {
-        JsonNode cluster = read(view.complete(LONG));
+    void publishesLocalAndPeerReports() throws Exception {
+        JsonNode cluster = read(feed.complete(TIMEOUT));
         assertThat(cluster.path("complete").asBoolean()).isTrue();
         assertThat(cluster.at("/agents/0/self").asBoolean()).isTrue();
         assertThat(cluster.at("/agents/0/status/node").asText()).isEqualTo("a");
@@ -91,31 +92,31 @@ class StatusPageFeedTest {
     }
 
     @Test
-    void whatHappensHereIsToldAtOnceEvenWhileAnotherAgentHoldsUpTheAsking() throws Exception {
+    void publishesLocalChangeWhilePeerHangs() throws Exception {
         source.hung = true;
-        Feed.Version first = view.next(0, LONG).orElseThrow();
+        Feed.Version first = feed.next(0, TIMEOUT).orElseThrow();
         source.state = "MASTER";
-        view.changed();
-        JsonNode cluster = read(view.next(first.number(), LONG));
+        feed.changed();
+        JsonNode cluster = read(feed.next(first.number(), TIMEOUT));
         assertThat(cluster.at("/agents/0/status/instances/0/state").asText()).isEqualTo("MASTER");
         assertThat(cluster.path("complete").asBoolean()).isFalse();
     }
 
     @Test
-    void countersThatGrowAllTheTimeAreNoNews() throws Exception {
-        Feed.Version version = view.complete(LONG).orElseThrow();
-        int seen = source.adverts.get();
-        assertThat(view.next(version.number(), Duration.ofMillis(2500))).isEmpty();
-        assertThat(source.adverts.get()).as("it was looked at").isGreaterThan(seen);
+    void doesNotPublishWhenOnlyCountersChange() throws Exception {
+        Feed.Version version = feed.complete(TIMEOUT).orElseThrow();
+        int advertsBefore = source.adverts.get();
+        assertThat(feed.next(version.number(), Duration.ofMillis(2500))).isEmpty();
+        assertThat(source.adverts.get()).as("the source is still polled").isGreaterThan(advertsBefore);
         assertThat(version.json()).doesNotContain("advertsReceived");
     }
 
     @Test
-    void anAgentThatFallsSilentKeepsItsName() throws Exception {
-        view.complete(LONG);
+    void keepsNameOfPeerThatStopsResponding() throws Exception {
+        feed.complete(TIMEOUT);
         source.error = "connection refused";
-        await().atMost(LONG).until(() -> {
-            JsonNode other = read(view.complete(LONG)).at("/agents/1");
+        await().atMost(TIMEOUT).until(() -> {
+            JsonNode other = read(feed.complete(TIMEOUT)).at("/agents/1");
             return other.path("error").asText().equals("connection refused")
                     && other.path("node").asText().equals("b")
                     && other.path("answeredAt").isTextual();
@@ -123,17 +124,17 @@ class StatusPageFeedTest {
     }
 
     @Test
-    void anAgentWhoseOwnLoopHangsSaysSo() throws Exception {
+    void reportsUnresponsiveLocalEventLoop() throws Exception {
         source.wedged = true;
-        assertThat(read(view.next(0, LONG)).at("/agents/0/error").asText()).contains("event loop");
+        assertThat(read(feed.next(0, TIMEOUT)).at("/agents/0/error").asText()).contains("event loop");
     }
 
     @Test
-    void nobodyIsAskedBeforeSomebodyLooksAndNobodyAfterTheEnd() throws Exception {
+    void pollsOnlyOnDemandAndStopsWaitingWhenClosed() throws Exception {
         assertThat(source.asked).hasValue(0);
-        view.complete(LONG);
+        feed.complete(TIMEOUT);
         assertThat(source.asked.get()).isPositive();
-        view.close();
-        assertThat(view.next(Long.MAX_VALUE, LONG)).isEmpty();
+        feed.close();
+        assertThat(feed.next(Long.MAX_VALUE, TIMEOUT)).isEmpty();
     }
 }

@@ -25,16 +25,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Three managers a, b and c. Clients are on eth0, the Swarm and its witness on eth1. */
+/**
+ * Tests the forecasts for a cluster of three managers: "a" is the VRRP MASTER and the Swarm's leader, "b" and
+ * "c" are BACKUPs. The virtual address is on eth0. The Swarm and its witness (the gateway, which a host must
+ * reach in order to heal) are on eth1. All three Swarm nodes have the host name "pi".
+ */
 class WhatIfTest {
 
-    private static final Placements.Resources NOTHING = new Placements.Resources(0, 0);
+    private static final Placements.Resources NO_RESOURCES = new Placements.Resources(0, 0);
     private static final List<String> HOSTS = List.of("a", "b", "c");
 
     private final ObjectNode cluster = new ObjectMapper().createObjectNode();
     private final List<Placements.Service> services = new ArrayList<>();
 
-    private final List<Loss> asked = new ArrayList<>();
+    private final List<Loss> requestedLosses = new ArrayList<>();
 
     @BeforeEach
     void threeManagers() throws Exception {
@@ -53,10 +57,10 @@ class WhatIfTest {
                     """.formatted(
                                     i, HOSTS.get(i - 1), i == 1 ? "MASTER" : "BACKUP", 110 - 10 * i)));
         }
-        service("web", List.of(), NOTHING, "id-a", "id-c");
+        addService("web", List.of(), NO_RESOURCES, "id-a", "id-c");
     }
 
-    private void service(String name, List<String> constraints, Placements.Resources reserved, String... nodes) {
+    private void addService(String name, List<String> constraints, Placements.Resources reserved, String... nodes) {
         SwarmService spec = new SwarmService(
                 name,
                 name,
@@ -71,6 +75,7 @@ class WhatIfTest {
         services.add(new Placements.Service(spec, constraints, List.of(), reserved, List.of(nodes)));
     }
 
+    /** Returns the forecast, as JSON, for the loss of the given hosts, networks or witnesses, separated by spaces. */
     private JsonNode lose(String lost) {
         List<Placements.Node> nodes = HOSTS.stream()
                 .map(host -> new Placements.Node(
@@ -109,7 +114,7 @@ class WhatIfTest {
     }
 
     @Test
-    void aHostWhoseTrackedPortIsClosedTakesTheAddressToHeal() {
+    void movesAddressToHostWithFailedSwarmTrackerOnceQuorumIsLost() {
         ObjectNode instance = cluster.withObject("/agents/2/status/instances/0").put("state", "FAULT");
         instance.putArray("faults").add("swarm health");
         instance.putArray("trackers")
@@ -126,11 +131,11 @@ class WhatIfTest {
     }
 
     @Test
-    void aServiceNeedsANodeThatFits() {
-        service("pinned", List.of("Node.Labels.Disk == SSD"), NOTHING, "id-a");
-        service("free", List.of("node.role==manager", "node.labels.gpu != yes"), NOTHING, "id-a");
+    void movesServiceOnlyToNodeThatMeetsConstraintsAndReservations() {
+        addService("pinned", List.of("Node.Labels.Disk == SSD"), NO_RESOURCES, "id-a");
+        addService("free", List.of("node.role==manager", "node.labels.gpu != yes"), NO_RESOURCES, "id-a");
         for (String name : List.of("big1", "big2", "big3")) {
-            service(name, List.of(), new Placements.Resources(0, 600), "id-a");
+            addService(name, List.of(), new Placements.Resources(0, 600), "id-a");
         }
 
         JsonNode forecast = lose("a");
@@ -141,7 +146,7 @@ class WhatIfTest {
     }
 
     @Test
-    void aTrackedInterfaceTakesTheAddressWithIt() {
+    void leavesAddressWithoutHolderWhenTrackedInterfaceIsLost() {
         onAllHosts(
                 "/instances/0",
                 instance -> instance.putArray("trackers")
@@ -154,19 +159,19 @@ class WhatIfTest {
     }
 
     @Test
-    void aLostHeartbeatLinkMakesEveryHostMaster() {
+    void makesEveryHostMasterWhenUntrackedVrrpLinkIsLost() {
         onAllHosts("/instances/0", instance -> instance.put("interface", "eth1").put("trackInterface", false));
 
         assertThat(lose("eth1").at("/addresses/0/holders")).hasSize(3);
     }
 
     @Test
-    void anUnknownNameGetsTheKnownOnes() {
+    void rejectsUnknownNameAndListsKnownNames() {
         assertThatThrownBy(() -> lose("d")).hasMessageContainingAll("'d'", "a, b, c", "gateway", "10.0.1.0/24", "eth1");
     }
 
     @Test
-    void aForecastDuringASplitBrainSaysThatItMayBeWrong() {
+    void warnsThatForecastMayBeWrongDuringSplitBrain() {
         assertThat(text(lose("a"))).doesNotContain("may be wrong");
         cluster.withArray("/agents/0/status/problems").addObject().put("code", "adverts-refused");
 
@@ -174,44 +179,44 @@ class WhatIfTest {
     }
 
     @Test
-    void aServiceThatIsNeverRestartedDoesNotMove() {
+    void doesNotMoveServiceThatIsNeverRestarted() {
         SwarmService job = new SwarmService(
                 "job", "job", 1, Map.of(), List.of(), 1, false, false, true, SwarmService.Template.of(List.of()));
-        services.add(new Placements.Service(job, List.of(), List.of(), NOTHING, List.of("id-a")));
+        services.add(new Placements.Service(job, List.of(), List.of(), NO_RESOURCES, List.of("id-a")));
         assertThat(lose("a").at("/services/1/outcome").asText()).isEqualTo("ends");
     }
 
     @Test
-    void aWorkerOnALostNetworkLosesItsTasks() {
+    void losesTasksOfWorkerOnLostNetwork() {
         onAllHosts("/swarm", swarm -> {
             swarm.withArrayProperty("managers").remove(2);
             swarm.withArrayProperty("managers").remove(1);
         });
-        var worker = new Placements.Node("id-c", "c", "10.0.1.3", true, Map.of(), NOTHING);
+        var worker = new Placements.Node("id-c", "c", "10.0.1.3", true, Map.of(), NO_RESOURCES);
         JsonNode forecast = forecast(List.of("eth1"), new Placements(List.of(worker), services));
         assertThat(text(forecast)).contains("web keeps running, with 1 of its 2 tasks");
     }
 
     @Test
-    void hostsWithOneNameMakeTheForecastUnsure() {
+    void warnsAboutDuplicateHostNames() {
         onAllHosts("", status -> status.put("node", "pi"));
         assertThat(text(lose("10.0.0.1"))).contains("Several hosts are called pi");
     }
 
     @Test
-    void aServiceWithDataWaitsForItsHostOnlyAfterAHeal() {
+    void keepsStatefulServiceWithItsHostOnlyAfterHeal() {
         SwarmService db = new SwarmService(
                 "db", "db", 1, Map.of(), List.of(), 1, false, true, false, SwarmService.Template.of(List.of()));
-        services.add(new Placements.Service(db, List.of(), List.of(), NOTHING, List.of("id-a")));
+        services.add(new Placements.Service(db, List.of(), List.of(), NO_RESOURCES, List.of("id-a")));
         assertThat(text(lose("a b"))).contains("db stops and waits for its host");
         assertThat(text(lose("a"))).contains("another node without its data");
         assertThat(text(lose("a b gateway"))).contains("db stops until the Swarm has a leader");
     }
 
     @Test
-    void aWorkerGetsTheForecastOfTheHostThatWouldHeal() {
+    void asksHealingHostForForecastWhenRunOnWorker() {
         assertThat(text(forecast(List.of("a", "b"), null))).contains("c heals it 30 s after", "run this on a manager");
-        assertThat(asked)
+        assertThat(requestedLosses)
                 .containsExactly(new Loss(Set.of("id-a", "id-b"), Set.of("a", "b"), Set.of(), Set.of(), Set.of("c")));
     }
 
@@ -220,12 +225,12 @@ class WhatIfTest {
                 lost,
                 Reports.cluster(cluster, Instant.EPOCH),
                 placements,
-                (_, request) -> answer(((PeerRequest.WhatIf) request).loss())));
+                (_, request) -> fakeHealerForecast(((PeerRequest.WhatIf) request).loss())));
     }
 
-    /** The real answers have their own test, in swarm-core. */
-    private PeerReply answer(Loss loss) {
-        asked.add(loss);
+    /** Stands in for the healer's forecast, which is tested in swarm-core. */
+    private PeerReply fakeHealerForecast(Loss loss) {
+        requestedLosses.add(loss);
         return loss.witnesses().isEmpty() && loss.cutOff().isEmpty()
                 ? new PeerReply.Forecast(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST, "", 30, null, null)
                 : new PeerReply.Forecast(PeerReply.Forecast.Verdict.REFUSE, Reason.WITNESS_SILENT, "", 30, null, null);

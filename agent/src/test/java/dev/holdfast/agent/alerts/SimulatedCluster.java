@@ -1,0 +1,188 @@
+package dev.holdfast.agent.alerts;
+
+import dev.holdfast.agent.history.SimulatedHistory;
+import dev.holdfast.agent.status.AlertStatus;
+import dev.holdfast.agent.status.ClusterReport;
+import dev.holdfast.agent.status.HostReport;
+import dev.holdfast.agent.status.Reports;
+import dev.holdfast.agent.text.JsonCodec;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.time.Moment;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Runs the real alert policies and event logs of the hosts "a", "b" and "c" on a virtual clock, and collects the
+ * messages that reach their shared receiver. A new cluster has been healthy for one minute.
+ */
+final class SimulatedCluster {
+    private static final String RECEIVER = "alerts.url";
+    private static final List<String> HOSTS = List.of("a", "b", "c");
+    private static final int TICK_SECONDS = 5;
+    private static final int WARM_UP_SECONDS = 60;
+    private static final int RECOVERY_SECONDS = 400;
+
+    private final Map<String, SimulatedHistory> histories = new HashMap<>();
+    private final Map<String, AlertPolicy> policies = new HashMap<>();
+    private final Set<String> hostsWithFailedDelivery = new HashSet<>();
+    private final List<Message> messages = new ArrayList<>();
+    private Moment now = new Moment(0, Instant.EPOCH);
+    private List<Fault> faults = List.of();
+
+    /** Something that is wrong for the duration of one {@link #run}. */
+    sealed interface Fault {}
+
+    private enum HostState {
+        POWERED_OFF,
+        SUSPENDED,
+        UNPLUGGED,
+        CUT_OFF_FROM_PEERS,
+        CUT_OFF_FROM_RECEIVER
+    }
+
+    private record HostFault(HostState state, List<String> hosts) implements Fault {}
+
+    private record BlockedRequests(String from, String to) implements Fault {}
+
+    private record Problem(Code code, String subject, List<String> hosts) implements Fault {}
+
+    SimulatedCluster() {
+        HOSTS.forEach(host -> histories.put(host, new SimulatedHistory(host, () -> now)));
+        run(WARM_UP_SECONDS);
+    }
+
+    /** The agents do not run, and lose the state of their alert policies. */
+    static Fault poweredOff(String... hosts) {
+        return new HostFault(HostState.POWERED_OFF, List.of(hosts));
+    }
+
+    /** The agents do not run, but keep their state. */
+    static Fault suspended(String... hosts) {
+        return new HostFault(HostState.SUSPENDED, List.of(hosts));
+    }
+
+    /** The agents run, but reach neither their peers nor the receiver. */
+    static Fault unplugged(String... hosts) {
+        return new HostFault(HostState.UNPLUGGED, List.of(hosts));
+    }
+
+    static Fault cutOffFromPeers(String... hosts) {
+        return new HostFault(HostState.CUT_OFF_FROM_PEERS, List.of(hosts));
+    }
+
+    static Fault cutOffFromReceiver(String... hosts) {
+        return new HostFault(HostState.CUT_OFF_FROM_RECEIVER, List.of(hosts));
+    }
+
+    /** Requests fail in one direction only. */
+    static Fault cannotReach(String from, String to) {
+        return new BlockedRequests(from, to);
+    }
+
+    /** All hosts report a finding, whose text is the label of its code. */
+    static Fault problem(Code code, String subject) {
+        return new Problem(code, subject, HOSTS);
+    }
+
+    static Fault problemOn(String host, Code code, String subject) {
+        return new Problem(code, subject, List.of(host));
+    }
+
+    SimulatedHistory history(String host) {
+        return histories.get(host);
+    }
+
+    /** Advances the clock while exactly the given faults are present. */
+    void run(int seconds, Fault... activeFaults) {
+        faults = List.of(activeFaults);
+        for (int elapsed = 0; elapsed < seconds; elapsed += TICK_SECONDS) {
+            now = now.plus(Duration.ofSeconds(TICK_SECONDS));
+            HOSTS.forEach(this::tick);
+        }
+    }
+
+    /** Runs without faults until everything has settled, and returns all messages delivered since the start. */
+    List<Message> recover() {
+        run(RECOVERY_SECONDS);
+        return messages;
+    }
+
+    private void tick(String host) {
+        if (isIn(host, HostState.POWERED_OFF)) {
+            policies.remove(host);
+        } else if (!isIn(host, HostState.SUSPENDED)) {
+            sendIfDue(host, pollCluster(host));
+        }
+    }
+
+    private ClusterState pollCluster(String host) {
+        List<String> peers = HOSTS.stream().filter(peer -> !peer.equals(host)).toList();
+        List<ClusterReport.Agent> agents = new ArrayList<>(List.of(ClusterReport.Agent.here(report(host))));
+        for (String peer : peers) {
+            if (isConnected(host) && isConnected(peer) && !faults.contains(cannotReach(host, peer))) {
+                history(host).exchange(history(peer));
+                agents.add(new ClusterReport.Agent(peer, peer, false, report(peer), 0, "", null, null));
+            } else {
+                agents.add(ClusterReport.Agent.silent(peer, peer, "no answer", null, null));
+            }
+        }
+        history(host).observe(peers, findings(host));
+        return new ClusterState(ClusterReport.of(agents, now.wall()), /* linkDown= */ false);
+    }
+
+    /** Does the work of {@link Notifier}, without I/O. */
+    private void sendIfDue(String host, ClusterState cluster) {
+        AlertPolicy policy = policies.computeIfAbsent(host, _ -> new AlertPolicy(RECEIVER, now));
+        Optional<AlertPolicy.Draft> draft = policy.next(cluster, history(host).alertHistory(RECEIVER), now);
+        boolean receiverUnreachable = isIn(host, HostState.UNPLUGGED, HostState.CUT_OFF_FROM_RECEIVER);
+        if (receiverUnreachable && policy.needsProbe()) {
+            policy.onFailure(now);
+        } else if (receiverUnreachable && draft.isPresent()) {
+            policy.onFailure(now);
+            hostsWithFailedDelivery.add(host);
+        } else if (draft.isPresent()) {
+            hostsWithFailedDelivery.remove(host);
+            messages.add(draft.get().message());
+            policy.onDelivered(draft.get());
+            history(host).delivered(RECEIVER, draft.get().receipt());
+        }
+    }
+
+    private boolean isConnected(String host) {
+        return !isIn(
+                host, HostState.POWERED_OFF, HostState.SUSPENDED, HostState.UNPLUGGED, HostState.CUT_OFF_FROM_PEERS);
+    }
+
+    private boolean isIn(String host, HostState... anyOf) {
+        return faults.stream()
+                .anyMatch(fault -> fault instanceof HostFault(HostState state, List<String> hosts)
+                        && hosts.contains(host)
+                        && List.of(anyOf).contains(state));
+    }
+
+    private List<Finding> findings(String host) {
+        List<Finding> findings = new ArrayList<>();
+        for (Fault fault : faults) {
+            if (fault instanceof Problem(Code code, String subject, List<String> hosts) && hosts.contains(host)) {
+                findings.add(new Finding(code, subject, code.label(), "").foundHere(host));
+            }
+        }
+        return findings;
+    }
+
+    private HostReport report(String host) {
+        Map<String, String> failing = hostsWithFailedDelivery.contains(host) ? Map.of(RECEIVER, "down") : Map.of();
+        AlertStatus alerts = new AlertStatus(List.of(RECEIVER), /* delivered= */ 0, /* failed= */ 0, failing);
+        return Reports.read(
+                Reports.host(JsonCodec.tree(Map.of("node", host, "problems", findings(host), "alerts", alerts))),
+                HostReport.class);
+    }
+}
