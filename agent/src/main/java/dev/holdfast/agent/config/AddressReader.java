@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Reads the virtual addresses of one instance: each a string, or an object with options. */
+/**
+ * Reads the virtual IP addresses of one VRRP instance for {@link InstanceReader}. An address is either a string
+ * such as {@code "10.0.0.70/24"}, or an object that adds the options of {@code ip address add}.
+ */
 final class AddressReader {
     static final String FORM =
             "a list of ADDRESS/PREFIX, ADDRESS or { address = ADDRESS/PREFIX, ... }, each a host address";
@@ -22,42 +25,46 @@ final class AddressReader {
     private static final String BROADCAST_FORM = "an IPv4 address, or + or - for the last or first of its subnet";
     private static final String LABEL_FORM = "1..15 characters without spaces";
     private static final String IPV4_ONLY = "only with an IPv4 address";
+    /** The kernel's numbers for the named address scopes, from rtnetlink(7). */
     private static final Map<String, Integer> SCOPES =
             Map.of("global", 0, "site", 200, "link", 253, "host", 254, "nowhere", 255);
 
+    private static final int MAX_SCOPE = 255;
     /** The longest prefix of a subnet that has a broadcast address. */
-    private static final int LONGEST_SUBNET = 30;
+    private static final int MAX_SUBNET_PREFIX = 30;
 
     private final ConfigReport report;
     private final String interfaceName;
 
+    /** Creates a reader for an instance that runs on the given network interface. */
     AddressReader(ConfigReport report, String interfaceName) {
         this.report = report;
         this.interfaceName = interfaceName;
     }
 
+    /** Reads the address list under {@code key}. Invalid items are reported and skipped. */
     List<Placed<VipAddress>> addresses(HoconSection instance, String key) {
-        return instance.list(key, FORM, AddressReader::vip, this::withOptions);
+        return instance.list(key, FORM, AddressReader::parseVip, this::readAddressObject);
     }
 
-    private static VipAddress vip(String text) {
+    private static VipAddress parseVip(String text) {
         VipAddress vip = VipAddress.parse(text);
-        // People use an address like 127.0.0.2 as a placeholder where a hook moves the real one.
-        boolean placeholder = vip.address().toString().matches("127\\.(?!0\\.0\\.1$).*");
-        if (!placeholder && !NameRules.isHostAddress(vip.address())) {
+        // Accept 127.0.0.2 and the like: operators use them as placeholders when a hook moves the real address.
+        boolean isPlaceholder = vip.address().toString().matches("127\\.(?!0\\.0\\.1$).*");
+        if (!isPlaceholder && !NameRules.isHostAddress(vip.address())) {
             throw new HoconSection.OutOfRangeException(
                     "the address of a host: not multicast, broadcast, localhost or 0.0.0.0");
         }
         return vip;
     }
 
-    private Optional<VipAddress> withOptions(HoconSection section) {
-        Optional<VipAddress> address = section.required("address", ADDRESS_FORM, AddressReader::vip);
+    private Optional<VipAddress> readAddressObject(HoconSection section) {
+        Optional<VipAddress> address = section.required("address", ADDRESS_FORM, AddressReader::parseVip);
         Optional<String> device = section.scalar("device", NameRules.INTERFACE_FORM, NameRules::networkInterface);
         boolean track = section.bool("track", true);
-        Optional<String> label = section.scalar("label", LABEL_FORM, AddressReader::label);
-        Optional<Integer> scope = section.scalar("scope", SCOPE_FORM, AddressReader::scope);
-        Optional<String> broadcastText = section.scalar("broadcast", BROADCAST_FORM, AddressReader::broadcastText);
+        Optional<String> label = section.scalar("label", LABEL_FORM, AddressReader::validateLabel);
+        Optional<Integer> scope = section.scalar("scope", SCOPE_FORM, AddressReader::parseScope);
+        Optional<String> broadcastText = section.scalar("broadcast", BROADCAST_FORM, AddressReader::validateBroadcast);
         boolean prefixRoute = section.bool("prefix-route", true);
         Optional<Boolean> deprecated = section.optionalBool("deprecated");
         section.finish();
@@ -83,7 +90,7 @@ final class AddressReader {
                 track,
                 label,
                 scope.orElse(AddressOptions.GLOBAL),
-                broadcastText.flatMap(text -> broadcast(section.path("broadcast"), vip, text)),
+                broadcastText.flatMap(text -> resolveBroadcast(section.path("broadcast"), vip, text)),
                 prefixRoute,
                 deprecated)));
     }
@@ -92,41 +99,44 @@ final class AddressReader {
         return !device.equals(interfaceName);
     }
 
-    private static String label(String text) {
+    private static String validateLabel(String text) {
         if (!text.matches("[^\\s\\p{Cc}\"'\\\\{}]{1,15}")) {
             throw new IllegalArgumentException(LABEL_FORM);
         }
         return text;
     }
 
-    private static int scope(String text) {
+    private static int parseScope(String text) {
         Integer named = SCOPES.get(text.toLowerCase(Locale.ROOT));
         if (named != null) {
             return named;
         }
-        if (!text.matches("\\d{1,3}") || Integer.parseInt(text) > 255) {
+        if (!text.matches("\\d{1,3}") || Integer.parseInt(text) > MAX_SCOPE) {
             throw new IllegalArgumentException(SCOPE_FORM);
         }
         return Integer.parseInt(text);
     }
 
-    private static String broadcastText(String text) {
+    private static String validateBroadcast(String text) {
         if (!text.equals("+") && !text.equals("-") && IpAddress.parse(text).family() != IpFamily.IPV4) {
             throw new IllegalArgumentException(BROADCAST_FORM);
         }
         return text;
     }
 
-    private Optional<IpAddress> broadcast(String key, VipAddress vip, String text) {
+    /** Resolves {@code +} to the last address of the subnet and {@code -} to the first; parses anything else. */
+    private Optional<IpAddress> resolveBroadcast(String key, VipAddress vip, String text) {
         if (!text.equals("+") && !text.equals("-")) {
             return Optional.of(IpAddress.parse(text));
         }
-        if (vip.prefixLength() > LONGEST_SUBNET) {
-            report.fault(FaultReason.CONFLICT, key, text, "a subnet, that is a prefix of at most /" + LONGEST_SUBNET);
+        if (vip.prefixLength() > MAX_SUBNET_PREFIX) {
+            report.fault(
+                    FaultReason.CONFLICT, key, text, "a subnet, that is a prefix of at most /" + MAX_SUBNET_PREFIX);
             return Optional.empty();
         }
-        long host = (1L << (Integer.SIZE - vip.prefixLength())) - 1;
-        long low = vip.address().low();
-        return Optional.of(new IpAddress(IpFamily.IPV4, 0, text.equals("+") ? low | host : low & ~host));
+        long hostMask = (1L << (Integer.SIZE - vip.prefixLength())) - 1;
+        long addressBits = vip.address().low();
+        long broadcastBits = text.equals("+") ? addressBits | hostMask : addressBits & ~hostMask;
+        return Optional.of(new IpAddress(IpFamily.IPV4, 0, broadcastBits));
     }
 }

@@ -4,20 +4,28 @@ import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import java.net.URI;
 import java.util.Optional;
 
-/** Where messages for people go. */
+/**
+ * The {@code holdfast.alerts} section: where this host delivers alerts for operators.
+ *
+ * @param webhook the URL that alerts are posted to, if one is configured
+ * @param program the command that is run for each alert, if one is configured
+ */
 public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program) {
-    /** No messages. */
+    /** The configuration without any receiver. */
     public static final AlertsConfig OFF = new AlertsConfig(Optional.empty(), Optional.empty());
 
-    /** {@return whether this host can send messages} */
+    /** Returns whether at least one receiver is configured. */
     public boolean isOn() {
         return webhook.isPresent() || program.isPresent();
     }
 
-    /** One way to send. It holds a secret, so its text is only the name of its key. */
+    /**
+     * A destination for alerts. URLs and command lines may contain secrets, so {@code toString()} returns only the
+     * name of the configuration key.
+     */
     public sealed interface Receiver {}
 
-    /** Gets a POST for each message. */
+    /** A receiver that gets one HTTP POST for each alert. */
     public record Webhook(URI url, Format format) implements Receiver {
         @Override
         public String toString() {
@@ -25,7 +33,11 @@ public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program)
         }
     }
 
-    /** Runs for each message. */
+    /**
+     * A receiver that runs a command for each alert.
+     *
+     * @param writers who besides root may have write access to the program
+     */
     public record Program(Command command, ScriptWritePolicy writers) implements Receiver {
         @Override
         public String toString() {
@@ -33,7 +45,7 @@ public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program)
         }
     }
 
-    /** The body of a POST. */
+    /** The format of a webhook's request body: Holdfast's own JSON, or what ntfy or Slack expects. */
     public enum Format {
         JSON,
         NTFY,

@@ -15,12 +15,20 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads {@code alerts}. Messages never show the URL. */
+/**
+ * Reads the {@code holdfast.alerts} section for {@link HoconLoader}. A webhook URL usually contains an access
+ * token, so error messages never include it.
+ */
 final class AlertsReader {
     private static final String URL_FORM = "a URL in double quotes, which begins with https:// or http://";
 
     private AlertsReader() {}
 
+    /**
+     * Reads the keys that are needed later to combine this file with the cluster-wide settings.
+     *
+     * @param overridden the cluster-wide settings for which the file has a value of its own
+     */
     static LocalSettings localSettings(HoconSection alerts, Set<SettingKey> overridden) {
         Format format = alerts.choice("format", List.of(Format.values()), Format.JSON);
         return new LocalSettings(
@@ -29,30 +37,32 @@ final class AlertsReader {
                 alerts.scalar("initial-url", URL_FORM, AlertsReader::url));
     }
 
+    /** Creates a webhook in the configured format, or else in the format that the URL suggests. */
     static AlertsConfig.Webhook webhook(URI url, LocalSettings local) {
-        return new AlertsConfig.Webhook(url, local.alertFormat().orElseGet(() -> usualFormat(url)));
+        return new AlertsConfig.Webhook(url, local.alertFormat().orElseGet(() -> guessFormat(url)));
     }
 
+    /** Reads the receivers, and warns if the file that contains the URL is world-readable. */
     static AlertsConfig read(HoconSection alerts, LocalSettings local, ScriptWritePolicy writers, ConfigReport report) {
         Optional<URI> url = alerts.scalar("url", URL_FORM, AlertsReader::url).or(local::initialAlertUrl);
         Optional<Command> command = alerts.command("command");
         alerts.finish();
-        // The URL may be in an included file. One from the environment has no line.
+        // The URL may come from an included file, or from an environment variable, which has no line number.
         String key = alerts.path(alerts.has("url") ? "url" : "initial-url");
-        Position written = report.positions().of(key);
-        if (url.isPresent() && written.line() > 0 && everybodyReads(written.file())) {
+        Position position = report.positions().of(key);
+        if (url.isPresent() && position.line() > 0 && isWorldReadable(position.file())) {
             report.warn(
                     ConfigWarning.WarningReason.SECRET_READABLE,
                     key,
-                    "every user of this host can read this secret; sudo chmod 600 " + written.file()
+                    "every user of this host can read this secret; sudo chmod 600 " + position.file()
                             + " && sudo holdfast reload");
         }
         return new AlertsConfig(
-                url.map(found -> webhook(found, local)),
-                command.map(found -> new AlertsConfig.Program(found, writers)));
+                url.map(address -> webhook(address, local)),
+                command.map(program -> new AlertsConfig.Program(program, writers)));
     }
 
-    private static boolean everybodyReads(String file) {
+    private static boolean isWorldReadable(String file) {
         try {
             return Files.getPosixFilePermissions(Path.of(file)).contains(PosixFilePermission.OTHERS_READ);
         } catch (IOException e) {
@@ -60,19 +70,22 @@ final class AlertsReader {
         }
     }
 
+    /** Parses an HTTP or HTTPS URL, and throws {@link IllegalArgumentException} for anything else. */
     static URI url(String text) {
         URI url = URI.create(URI.create(text).toASCIIString());
-        if (!text.matches("https?://.*") || url.getHost() == null || url.getPort() > 65535) {
+        if (!text.matches("https?://.*") || url.getHost() == null || url.getPort() > SocketAddresses.MAX_PORT) {
             throw new IllegalArgumentException(URL_FORM);
         }
         return url;
     }
 
-    private static Format usualFormat(URI url) {
+    private static Format guessFormat(URI url) {
         String host = url.getHost().toLowerCase(Locale.ROOT);
         if (host.contains("ntfy")) {
             return Format.NTFY;
         }
-        return host.equals("hooks.slack.com") || url.getPath().endsWith("/slack") ? Format.SLACK : Format.JSON;
+        // Discord accepts Slack's format at URLs that end with /slack.
+        boolean isSlack = host.equals("hooks.slack.com") || url.getPath().endsWith("/slack");
+        return isSlack ? Format.SLACK : Format.JSON;
     }
 }

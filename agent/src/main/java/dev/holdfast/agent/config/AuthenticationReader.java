@@ -11,21 +11,28 @@ import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
-/** Reads how an instance authenticates its adverts. Messages never show a password or a key. */
+/**
+ * Reads the {@code authentication} section of a VRRP instance for {@link InstanceReader}. Adverts (VRRP's
+ * heartbeat packets) can carry a plain-text password or an HMAC signature. Error messages never include a
+ * password or a key.
+ */
 final class AuthenticationReader {
     private static final String PASSWORD_FORM = "a password of at least one character";
     private static final String ID_FORM = "keys { ID { ... } } with an ID of 1..255";
     private static final String KEYS_FORM = "keys { 1 { file = PATH } }, at least one";
     private static final String SOURCE_FORM = "one of file, credential and secret";
 
-    private final ConfigReport report;
-    /** Replaces an unreadable key while a configuration is only checked. No agent runs with it. */
+    private static final int MAX_KEY_ID = 255;
+
+    /** Replaces an unreadable key when a configuration is only validated. A running agent never uses it. */
     private static final String PLACEHOLDER_KEY = "hex:" + "00".repeat(32);
 
+    private final ConfigReport report;
     private final SecretFileReader secretFiles;
 
     AuthenticationReader(ConfigReport report, SecretFileReader secretFiles) {
@@ -34,10 +41,10 @@ final class AuthenticationReader {
     }
 
     /**
-     * The authentication settings. Both are empty if adverts are not authenticated.
+     * The authentication settings of one instance.
      *
-     * @param password for version 2
-     * @param hmac for both versions
+     * @param password the plain-text authentication of VRRP version 2
+     * @param hmac the signing settings; empty unless the type is {@code hmac}
      */
     record AuthSettings(Authentication password, Optional<HmacSettings> hmac) {}
 
@@ -54,13 +61,16 @@ final class AuthenticationReader {
         MONOTONIC
     }
 
+    /** Reads the section. The advert interval determines the default of the anti-replay time window. */
     AuthSettings read(HoconSection section, VrrpVersion version, Duration advertInterval) {
-        Type fallback = section.has("password") ? Type.PASS : section.has("keys") ? Type.HMAC : Type.NONE;
-        Type type = section.choice("type", List.of(Type.values()), fallback);
-        Optional<String> password = section.scalar("password", PASSWORD_FORM, AuthenticationReader::password);
-        List<HmacKey> keys = keys(section);
-        int active = section.integer(
-                "active-key", 1, 255, keys.isEmpty() ? 1 : keys.getFirst().id());
+        Type type = section.choice("type", List.of(Type.values()), inferType(section));
+        Optional<String> password = section.scalar("password", PASSWORD_FORM, AuthenticationReader::validatePassword);
+        List<HmacKey> keys = readKeys(section);
+        int activeKeyId = section.integer(
+                "active-key",
+                1,
+                MAX_KEY_ID,
+                keys.isEmpty() ? 1 : keys.getFirst().id());
         HmacMode mode = section.choice("mode", List.of(HmacMode.values()), HmacMode.ENFORCE);
         AntiReplay antiReplay = section.choice("anti-replay", List.of(AntiReplay.values()), AntiReplay.TIME);
         Duration window = section.duration(
@@ -73,22 +83,31 @@ final class AuthenticationReader {
         section.finish();
         return switch (type) {
             case NONE -> new AuthSettings(new Authentication.None(), Optional.empty());
-            case PASS -> new AuthSettings(pass(section, version, password), Optional.empty());
+            case PASS -> new AuthSettings(createPasswordAuthentication(section, version, password), Optional.empty());
             case HMAC -> {
                 int seconds = antiReplay == AntiReplay.MONOTONIC ? HmacSettings.MONOTONIC : (int) window.toSeconds();
-                yield new AuthSettings(new Authentication.None(), hmac(section, keys, active, mode, seconds));
+                yield new AuthSettings(
+                        new Authentication.None(), createHmacSettings(section, keys, activeKeyId, mode, seconds));
             }
         };
     }
 
-    private static String password(String text) {
+    private static Type inferType(HoconSection section) {
+        if (section.has("password")) {
+            return Type.PASS;
+        }
+        return section.has("keys") ? Type.HMAC : Type.NONE;
+    }
+
+    private static String validatePassword(String text) {
         if (text.isEmpty() || text.indexOf('\0') >= 0) {
             throw new IllegalArgumentException(PASSWORD_FORM);
         }
         return text;
     }
 
-    private Authentication pass(HoconSection section, VrrpVersion version, Optional<String> password) {
+    private Authentication createPasswordAuthentication(
+            HoconSection section, VrrpVersion version, Optional<String> password) {
         if (version == VrrpVersion.V3) {
             report.fault(
                     FaultReason.CONFLICT,
@@ -106,8 +125,8 @@ final class AuthenticationReader {
         return new Authentication.Pass(password.orElse(""));
     }
 
-    private Optional<HmacSettings> hmac(
-            HoconSection section, List<HmacKey> keys, int active, HmacMode mode, int windowSeconds) {
+    private Optional<HmacSettings> createHmacSettings(
+            HoconSection section, List<HmacKey> keys, int activeKeyId, HmacMode mode, int windowSeconds) {
         if (section.has("password")) {
             report.fault(
                     FaultReason.CONFLICT,
@@ -122,56 +141,57 @@ final class AuthenticationReader {
             return Optional.empty();
         }
         List<Integer> ids = keys.stream().map(HmacKey::id).toList();
-        if (!ids.contains(active)) {
+        if (!ids.contains(activeKeyId)) {
             report.fault(
                     FaultReason.DANGLING_REFERENCE,
                     section.path("active-key"),
-                    Integer.toString(active),
+                    Integer.toString(activeKeyId),
                     "the ID of one of the keys, " + ids);
             return Optional.empty();
         }
-        return Optional.of(new HmacSettings(keys, active, mode, windowSeconds));
+        return Optional.of(new HmacSettings(keys, activeKeyId, mode, windowSeconds));
     }
 
-    private List<HmacKey> keys(HoconSection section) {
+    private List<HmacKey> readKeys(HoconSection section) {
         List<HmacKey> keys = new ArrayList<>();
         for (HoconSection.Named named : section.named("keys")) {
             String id = named.name();
-            if (!id.matches("[1-9]\\d{0,2}") || Integer.parseInt(id) > 255) {
+            if (!id.matches("[1-9]\\d{0,2}") || Integer.parseInt(id) > MAX_KEY_ID) {
                 // Hide the ID: the user may have written the key there by mistake.
                 report.fault(FaultReason.OUT_OF_RANGE, section.path("keys"), ConfigFault.HIDDEN, ID_FORM);
                 continue;
             }
-            HmacKey key = key(Integer.parseInt(id), named.section());
-            if (key != null) {
-                keys.add(key);
-            }
+            readKey(Integer.parseInt(id), named.section()).ifPresent(keys::add);
         }
-        keys.sort((one, other) -> Integer.compare(one.id(), other.id()));
+        keys.sort(Comparator.comparingInt(HmacKey::id));
         return keys;
     }
 
-    private @Nullable HmacKey key(int id, HoconSection section) {
+    /** Reads one key from a file, a systemd credential or the configuration itself; empty if it is invalid. */
+    private Optional<HmacKey> readKey(int id, HoconSection section) {
         Optional<String> file = section.scalar("file", SecretFileReader.FILE_FORM, text -> text);
         Optional<String> credential = section.scalar("credential", SecretFileReader.CREDENTIAL_FORM, text -> text);
         Optional<String> secret = section.scalar("secret", HmacKey.ACCEPTED, text -> text);
         section.finish();
-        if (List.of(file, credential, secret).stream()
-                        .filter(Optional::isPresent)
-                        .count()
-                != 1) {
+        long sourceCount =
+                Stream.of(file, credential, secret).filter(Optional::isPresent).count();
+        if (sourceCount != 1) {
             report.fault(FaultReason.CONFLICT, section.path(), "", SOURCE_FORM);
-            return null;
+            return Optional.empty();
         }
-        String key = file.isPresent() ? "file" : credential.isPresent() ? "credential" : "secret";
+        if (secret.isPresent()) {
+            return parseKey(id, secret.get(), section.path("secret"));
+        }
+        SecretFileReader.Location location = SecretFileReader.location(section, file, credential);
+        return secretFiles.text(location, PLACEHOLDER_KEY).flatMap(text -> parseKey(id, text, location.key()));
+    }
+
+    private Optional<HmacKey> parseKey(int id, String text, String path) {
         try {
-            return secret.or(() -> secretFiles.text(
-                            SecretFileReader.location(section, file, credential), Optional.of(PLACEHOLDER_KEY)))
-                    .map(text -> HmacKey.parse(id, text))
-                    .orElse(null);
+            return Optional.of(HmacKey.parse(id, text));
         } catch (IllegalArgumentException e) {
-            report.fault(FaultReason.OUT_OF_RANGE, section.path(key), "", HmacKey.ACCEPTED);
-            return null;
+            report.fault(FaultReason.OUT_OF_RANGE, path, "", HmacKey.ACCEPTED);
+            return Optional.empty();
         }
     }
 }

@@ -4,9 +4,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A program and its arguments. No shell is involved.
+ * A configured command line, such as a hook or a check script. It is executed directly, without a shell.
  *
- * @param argv the program's absolute path, then its arguments; at least one word
+ * @param argv the program's absolute path, followed by its arguments
  */
 public record Command(List<String> argv) {
     public Command {

@@ -15,19 +15,28 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Reads the text of a configuration file. */
+/**
+ * Reads a configuration file into a string, with a size limit, and turns I/O errors into a
+ * {@link ConfigException} that an operator can act on. It is used for HOCON, for keepalived.conf and for their
+ * includes.
+ */
 final class ConfigFileReader {
-    /** Far more than any configuration needs, and little enough to hold in memory. */
+    /** The size limit of 1 MiB, which is far more than any real configuration needs. */
     private static final int MAX_BYTES = 1 << 20;
 
     private ConfigFileReader() {}
 
-    /** Reads the file as UTF-8, or as Latin-1 if that fails (old comments often are). Drops a byte order mark. */
+    /**
+     * Reads and {@linkplain #decode decodes} a file.
+     *
+     * @throws ConfigException if the file is missing, unreadable, too large or not a regular file
+     */
     static String read(Path file) throws ConfigException {
         if (Files.isDirectory(file)) {
             throw unreadable(file, "a file, not a directory");
         }
-        // Reading a FIFO without a writer blocks forever. The pipe of a shell's <(COMMAND) has a writer.
+        // Reading a FIFO without a writer blocks forever. Pipes under /dev and /proc are allowed, because a shell's
+        // process substitution, <(COMMAND), creates them with a writer.
         if (Files.exists(file) && !Files.isRegularFile(file) && !file.startsWith("/dev") && !file.startsWith("/proc")) {
             throw unreadable(file, "a regular file");
         }
@@ -47,6 +56,7 @@ final class ConfigFileReader {
         return decode(bytes);
     }
 
+    /** Decodes UTF-8, with a fallback to Latin-1 for old files, and removes a byte order mark. */
     static String decode(byte[] bytes) {
         String text;
         try {
@@ -60,6 +70,7 @@ final class ConfigFileReader {
         return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
+    /** Creates the exception for a file that does not exist. */
     static ConfigException missing(Path file) {
         return unreadable(file, "a file that exists");
     }

@@ -29,16 +29,25 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Checks a configuration against a host. All findings are warnings: an interface may appear later, and the file may be
- * meant for a different host.
+ * Checks that a host has the interfaces, addresses, users and scripts that a valid configuration refers to, and
+ * that the scripts are safe to run. All results are warnings rather than errors, because an interface may appear
+ * later and the file may be meant for a different host.
  */
 public final class ConfigHostChecks {
     private final Host host;
     private final KeyPositions positions;
     private final List<ConfigWarning> warnings = new ArrayList<>();
 
-    private final Map<Command, ScriptReview> reviews = new HashMap<>();
+    /** Caches the analysis of each command, because many hooks often run the same script. */
+    private final Map<Command, ScriptReview> analyses = new HashMap<>();
+
     private final boolean scriptsMayForce;
+
+    /** How a script is used: the exit status of a check decides the host's health, that of a hook is ignored. */
+    private enum ScriptRole {
+        CHECK,
+        HOOK
+    }
 
     private ConfigHostChecks(Host host, KeyPositions positions, HoldfastConfig config) {
         this.scriptsMayForce = config.scriptsMayForce();
@@ -46,29 +55,10 @@ public final class ConfigHostChecks {
         this.positions = positions;
     }
 
-    /** Returns the warnings in file order. */
+    /** Runs all checks and returns the warnings in file order. */
     public static List<ConfigWarning> of(LoadedConfig loaded, Host host) {
         ConfigHostChecks checks = new ConfigHostChecks(host, loaded.positions(), loaded.config());
-        for (InstanceConfig instance : loaded.config().vrrp().instances()) {
-            checks.instance(instance);
-        }
-        for (GroupConfig group : loaded.config().vrrp().groups()) {
-            String key = "holdfast.vrrp.groups." + HoconSection.keyOf(group.name());
-            checks.interfaces(key, group.track());
-            checks.hooks(key, group.hooks());
-        }
-        for (ScriptConfig script : loaded.config().vrrp().scripts()) {
-            checks.script(script);
-        }
-        loaded.config()
-                .vrrp()
-                .trackers()
-                .forEach(tracker -> checks.tracked(tracker, loaded.config().vrrp()));
-        checks.alerts(loaded.config().alerts());
-        InetAddress advertise = loaded.config().swarm().advertiseAddress();
-        if (advertise != null && loaded.config().swarm().enabled()) {
-            checks.address("holdfast.swarm.advertise-address", advertise);
-        }
+        checks.checkAll(loaded.config());
         return checks.warnings.stream()
                 .sorted(Comparator.comparing(ConfigWarning::position))
                 .toList();
@@ -82,76 +72,94 @@ public final class ConfigHostChecks {
                 .toList();
     }
 
-    private void alerts(AlertsConfig alerts) {
+    private void checkAll(HoldfastConfig config) {
+        VrrpConfig vrrp = config.vrrp();
+        vrrp.instances().forEach(this::checkInstance);
+        for (GroupConfig group : vrrp.groups()) {
+            String key = "holdfast.vrrp.groups." + HoconSection.keyOf(group.name());
+            checkTrackedInterfaces(key, group.track());
+            checkHooks(key, group.hooks());
+        }
+        vrrp.scripts().forEach(this::checkScript);
+        vrrp.trackers().forEach(tracker -> checkTracker(tracker, vrrp));
+        checkAlerts(config.alerts());
+        InetAddress advertise = config.swarm().advertiseAddress();
+        if (advertise != null && config.swarm().enabled()) {
+            checkAddressExists("holdfast.swarm.advertise-address", advertise);
+        }
+    }
+
+    private void checkAlerts(AlertsConfig alerts) {
         alerts.program().ifPresent(program -> {
-            command("holdfast.alerts.command", program.command());
+            checkExecutable("holdfast.alerts.command", program.command());
             checkUserAndPermissions("holdfast.alerts.command", program.command(), Optional.empty(), program.writers());
         });
     }
 
-    private void instance(InstanceConfig instance) {
+    private void checkInstance(InstanceConfig instance) {
         InstanceSpec spec = instance.spec();
         String key = "holdfast.vrrp.instances." + HoconSection.keyOf(spec.name());
-        networkInterface(key + ".interface", spec.interfaceName());
+        checkInterfaceExists(key + ".interface", spec.interfaceName());
         checkNotBridgeOrBondPort(key + ".interface", spec.interfaceName());
-        addresses(key + ".addresses", spec.addresses());
-        addresses(key + ".excluded-addresses", spec.excludedAddresses());
+        checkAddressDevices(key + ".addresses", spec.addresses());
+        checkAddressDevices(key + ".excluded-addresses", spec.excludedAddresses());
         List<VirtualRoute> routes = spec.routing().routes();
         for (int i = 0; i < routes.size(); i++) {
-            String item = key + ".routes[" + i + "]";
-            routes.get(i).devices().distinct().forEach(device -> networkInterface(item, device));
+            String itemKey = key + ".routes[" + i + "]";
+            routes.get(i).devices().distinct().forEach(device -> checkInterfaceExists(itemKey, device));
         }
         String sourceKey =
                 key + (spec.transport() instanceof Transport.Unicast ? ".unicast.source" : ".multicast.source");
-        spec.transport().source().ifPresent(source -> address(sourceKey, source.toInetAddress()));
-        interfaces(key, instance.track());
-        hooks(key, instance.hooks());
+        spec.transport().source().ifPresent(source -> checkAddressExists(sourceKey, source.toInetAddress()));
+        checkTrackedInterfaces(key, instance.track());
+        checkHooks(key, instance.hooks());
     }
 
-    private void interfaces(String key, TrackConfig track) {
+    private void checkTrackedInterfaces(String key, TrackConfig track) {
         List<TrackerReference> interfaces = track.interfaces();
         for (int i = 0; i < interfaces.size(); i++) {
-            networkInterface(
+            checkInterfaceExists(
                     key + ".track.interfaces[" + i + "]", interfaces.get(i).name());
         }
     }
 
-    private void hooks(String key, NotifyConfig hooks) {
-        hooks(key + ".notify.any", hooks.any());
-        hooks(key + ".notify.master", hooks.master());
-        hooks(key + ".notify.rival-gone", hooks.rivalGone());
-        hooks(key + ".notify.backup", hooks.backup());
-        hooks(key + ".notify.fault", hooks.fault());
-        hooks(key + ".notify.stop", hooks.stop());
+    private void checkHooks(String key, NotifyConfig hooks) {
+        checkHooks(key + ".notify.any", hooks.any());
+        checkHooks(key + ".notify.master", hooks.master());
+        checkHooks(key + ".notify.rival-gone", hooks.rivalGone());
+        checkHooks(key + ".notify.backup", hooks.backup());
+        checkHooks(key + ".notify.fault", hooks.fault());
+        checkHooks(key + ".notify.stop", hooks.stop());
     }
 
-    private void addresses(String key, List<VipAddress> addresses) {
+    private void checkAddressDevices(String key, List<VipAddress> addresses) {
         for (int i = 0; i < addresses.size(); i++) {
-            String item = key + "[" + i + "].device";
+            String itemKey = key + "[" + i + "].device";
             addresses.get(i).options().device().ifPresent(device -> {
-                networkInterface(item, device);
-                checkNotBridgeOrBondPort(item, device);
+                checkInterfaceExists(itemKey, device);
+                checkNotBridgeOrBondPort(itemKey, device);
             });
         }
     }
 
-    private void hooks(String key, List<Hook> hooks) {
+    private void checkHooks(String key, List<Hook> hooks) {
         for (int i = 0; i < hooks.size(); i++) {
             Hook hook = hooks.get(i);
-            String item = key + "[" + i + "]";
-            // The contents of a hook directory may change at any time.
+            String itemKey = key + "[" + i + "]";
+            // A hook may be a directory of programs. Its contents can change, so nothing in it is required to exist.
             if (!host.hasDirectory(hook.command().program())) {
-                command(item, hook.command());
-                review(item, hook.command(), false);
+                checkExecutable(itemKey, hook.command());
+                checkScriptContents(itemKey, hook.command(), ScriptRole.HOOK);
             } else {
                 try {
                     Hook.programsIn(hook.command().program())
-                            .forEach(program -> review(item, Command.of(program.toString()), false));
+                            .forEach(program ->
+                                    checkScriptContents(itemKey, Command.of(program.toString()), ScriptRole.HOOK));
                 } catch (IOException | UncheckedIOException e) {
-                    // The hook reports this when it runs.
+                    // An unreadable directory is reported when the hook runs.
                 }
             }
-            checkUserAndPermissions(item, hook.command(), hook.user(), hook.writers());
+            checkUserAndPermissions(itemKey, hook.command(), hook.user(), hook.writers());
         }
     }
 
@@ -161,21 +169,21 @@ public final class ConfigHostChecks {
                 .ifPresent(name -> warn(WarningReason.USER_MISSING, key + ".user", "this host has no user " + name));
         if (user.map(host::countsAsRoot).orElse(true)) {
             host.findUnsafePath(command)
-                    .ifPresent(found -> warn(
+                    .ifPresent(unsafePath -> warn(
                             WarningReason.SCRIPT_WRITABLE_BY_OTHERS,
                             key,
-                            found.consequence(writers) + "; " + found.remedy()));
+                            unsafePath.consequence(writers) + "; " + unsafePath.remedy()));
         }
     }
 
-    /** What no instance tracks never runs, and so does no harm. */
-    private void tracked(TrackerConfig tracker, VrrpConfig vrrp) {
+    /** Warns if a tracker interferes with Holdfast. Unused trackers never run, so they are skipped. */
+    private void checkTracker(TrackerConfig tracker, VrrpConfig vrrp) {
         if (!vrrp.isTracked(tracker)) {
             return;
         }
         String name = HoconSection.keyOf(tracker.name());
         if (tracker instanceof ScriptConfig script) {
-            review("holdfast.vrrp.scripts." + name + ".command", script.command(), true);
+            checkScriptContents("holdfast.vrrp.scripts." + name + ".command", script.command(), ScriptRole.CHECK);
         } else if (tracker instanceof TrackerConfig.ProcessConfig process
                 && ScriptReader.name(process.process().getFirst()).equals("keepalived")) {
             warn(
@@ -185,13 +193,13 @@ public final class ConfigHostChecks {
         }
     }
 
-    private void script(ScriptConfig script) {
+    private void checkScript(ScriptConfig script) {
         String key = "holdfast.vrrp.scripts." + HoconSection.keyOf(script.name());
-        command(key + ".command", script.command());
+        checkExecutable(key + ".command", script.command());
         checkUserAndPermissions(key, script.command(), script.user(), script.writers());
     }
 
-    private void networkInterface(String key, String name) {
+    private void checkInterfaceExists(String key, String name) {
         if (!host.hasInterface(name)) {
             warn(
                     WarningReason.INTERFACE_MISSING,
@@ -208,7 +216,7 @@ public final class ConfigHostChecks {
                         name + " is a port of " + master + ", which receives all its packets; write " + master));
     }
 
-    private void address(String key, InetAddress address) {
+    private void checkAddressExists(String key, InetAddress address) {
         if (!host.hasAddress(address)) {
             warn(
                     WarningReason.ADDRESS_MISSING,
@@ -217,7 +225,7 @@ public final class ConfigHostChecks {
         }
     }
 
-    private void command(String key, Command command) {
+    private void checkExecutable(String key, Command command) {
         Path program = command.program();
         if (!host.hasFile(program)) {
             warn(WarningReason.SCRIPT_MISSING, key, "this host has no file " + program);
@@ -226,40 +234,45 @@ public final class ConfigHostChecks {
         }
     }
 
-    /** @param isCheck whether its exit status counts */
-    private void review(String key, Command command, boolean isCheck) {
-        ScriptReview review = reviews.computeIfAbsent(command, ScriptReview::of);
-        review.force().ifPresent(place -> {
-            String found =
-                    place + " forces a new Swarm cluster, which destroys a healthy quorum that is electing a leader";
-            if (scriptsMayForce || isCheck) {
-                warn(WarningReason.SCRIPT_FORCES_SWARM, key, found + "; remove it, and let Holdfast heal the Swarm");
-                return;
-            }
-            List<String> others = review.otherPrograms();
-            warn(
-                    WarningReason.SCRIPT_NOT_RUN,
-                    key,
-                    found + ". Holdfast heals the Swarm itself, so this hook is not run. Nothing else in it runs either"
-                            + (others.isEmpty() ? "" : ": " + String.join(", ", others))
-                            + ". Remove the force and the rest runs again; or allow it: holdfast.vrrp.scripts-may-force = true");
-        });
-        if (review.force().isEmpty() || scriptsMayForce) {
-            review.keepalived()
-                    .forEach((place, use) ->
-                            warn(WarningReason.SCRIPT_ADDRESSES_KEEPALIVED, key, place + " " + advice(use, isCheck)));
+    /** Warns if a script runs {@code docker swarm init --force-new-cluster}, or still controls keepalived. */
+    private void checkScriptContents(String key, Command command, ScriptRole role) {
+        ScriptReview analysis = analyses.computeIfAbsent(command, ScriptReview::of);
+        Optional<String> forceLocation = analysis.force();
+        forceLocation.ifPresent(location -> warnAboutForce(key, location, analysis, role));
+        if (forceLocation.isEmpty() || scriptsMayForce) {
+            analysis.keepalived()
+                    .forEach((location, use) -> warn(
+                            WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
+                            key,
+                            location + " " + describeKeepalivedUse(use, role)));
         }
     }
 
-    private static String advice(ScriptReview.Use use, boolean isCheck) {
-        String giveUp = isCheck
+    private void warnAboutForce(String key, String location, ScriptReview analysis, ScriptRole role) {
+        String problem =
+                location + " forces a new Swarm cluster, which destroys a healthy quorum that is electing a leader";
+        if (scriptsMayForce || role == ScriptRole.CHECK) {
+            warn(WarningReason.SCRIPT_FORCES_SWARM, key, problem + "; remove it, and let Holdfast heal the Swarm");
+            return;
+        }
+        List<String> skippedPrograms = analysis.otherPrograms();
+        warn(
+                WarningReason.SCRIPT_NOT_RUN,
+                key,
+                problem + ". Holdfast heals the Swarm itself, so this hook is not run. Nothing else in it runs either"
+                        + (skippedPrograms.isEmpty() ? "" : ": " + String.join(", ", skippedPrograms))
+                        + ". Remove the force and the rest runs again; or allow it: holdfast.vrrp.scripts-may-force = true");
+    }
+
+    private static String describeKeepalivedUse(ScriptReview.Use use, ScriptRole role) {
+        String howToReleaseAddress = role == ScriptRole.CHECK
                 ? "write `exit 1` instead, and track the script without a weight"
                 : "write `holdfast handover` instead, or track a check that ends with `exit 1`, without a weight";
         return switch (use) {
-            case STOPS -> "stops keepalived, which no longer moves the address; " + giveUp;
+            case STOPS -> "stops keepalived, which no longer moves the address; " + howToReleaseAddress;
             case STARTS ->
                 "starts or reloads keepalived, which would fight Holdfast for the address; remove that. To give up the address, "
-                        + giveUp;
+                        + howToReleaseAddress;
             case ASKS ->
                 "looks for keepalived, which no longer runs; remove that, or write `systemctl is-active holdfast`. The roles are in /run/holdfast/state";
         };
@@ -270,54 +283,51 @@ public final class ConfigHostChecks {
                 new ConfigWarning(reason, positions.of(key), positions.called().apply(key), text));
     }
 
-    /** The facts about a host that {@link ConfigHostChecks} needs. */
+    /** The operating system queries that the checks need. Tests replace it with a fake. */
     public interface Host {
-        /** Whether there is a network interface of this name. */
         boolean hasInterface(String name);
 
-        /** The bridge or bond that an interface is a port of; empty if there is none. */
+        /** Returns the bridge or bond that an interface is a port of, if any. */
         Optional<String> masterOf(String interfaceName);
 
-        /** Whether an interface of this host is a Wi-Fi card. */
+        /** Returns whether an interface of the local host is a Wi-Fi card. */
         static boolean isWireless(String interfaceName) {
             return Stream.of("wireless", "phy80211")
                     .anyMatch(entry -> Files.exists(Path.of("/sys/class/net", interfaceName, entry)));
         }
 
-        /** Whether one of the interfaces has this address. */
+        /** Returns whether any interface has this address. */
         boolean hasAddress(InetAddress address);
 
         /** Looks up {@code USER} or {@code USER:GROUP}. */
         Optional<User> user(String name);
 
-        /** Whether there is such a user. */
         default boolean hasUser(String name) {
             return user(name).isPresent();
         }
 
-        /** Whether the user's id or group is that of root. */
+        /** Returns whether the user has root's user ID or group ID. */
         default boolean countsAsRoot(String name) {
             return user(name).filter(User::isRoot).isPresent();
         }
 
-        /** Whether the path leads to something that is not a directory. */
+        /** Returns whether the path exists and is not a directory. */
         boolean hasFile(Path path);
 
-        /** Whether the path leads to a directory. */
         boolean hasDirectory(Path path);
 
-        /** Whether this process may execute the file. */
+        /** Returns whether this process may execute the file. */
         boolean canExecute(Path path);
 
-        /** A path through which a non-root user can change what the command runs; empty if there is none. */
+        /** Returns a path through which a non-root user can change what the command runs, if there is one. */
         Optional<UnsafeScriptPath> findUnsafePath(Command command);
 
-        /** The host that this process runs on. */
+        /** Returns the host that this process runs on. */
         static Host ofThisHost() {
             return new ThisHost();
         }
 
-        /** Uses the JDK, /sys and the name service. */
+        /** Queries the local host through the JDK, /sys and the system's user database. */
         final class ThisHost implements Host {
             private static final Path SYS_CLASS_NET = Path.of("/sys/class/net");
 
@@ -340,7 +350,8 @@ public final class ConfigHostChecks {
             @Override
             public Optional<String> masterOf(String interfaceName) {
                 Path link = SYS_CLASS_NET.resolve(interfaceName);
-                // Other kinds of master, such as a VRF, let their interfaces have addresses.
+                // Only bridge and bond ports count. Members of other master devices, such as a VRF, can have
+                // addresses.
                 if (!Files.exists(link.resolve("brport")) && !Files.exists(link.resolve("bonding_slave"))) {
                     return Optional.empty();
                 }

@@ -3,35 +3,42 @@ package dev.holdfast.agent.config;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.Keywords;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Loads a configuration for this host, from HOCON or from a keepalived.conf. */
+/**
+ * The entry point through which the daemon and the command line load a configuration file. It detects whether
+ * the file is Holdfast's own HOCON or a keepalived.conf, and delegates to {@link HoconLoader} or
+ * {@link KeepalivedImporter}.
+ */
 public final class ConfigLoader {
-    private static final Pattern KEEPALIVED = Pattern.compile(
+    /** Matches line starts that only keepalived allows: its comments, preprocessor syntax and block names. */
+    private static final Pattern KEEPALIVED_SYNTAX = Pattern.compile(
             "[!@~]|\\$\\w+=|include[rmwba]?\\s++(?!\"|\\w+\\()" + "|((static|vrrp|lvs|virtual_server)_\\w+)\\b");
 
-    private static final Pattern INSTANCE = Pattern.compile("(?m)^\\h*+vrrp_instance\\h++[^\\s={:]");
+    /** Matches {@code vrrp_instance NAME} at the start of any line. */
+    private static final Pattern VRRP_INSTANCE = Pattern.compile("(?m)^\\h*+vrrp_instance\\h++[^\\s={:]");
 
     private ConfigLoader() {}
 
     /**
-     * Loads a HOCON file or a keepalived.conf. The text decides the format.
+     * Loads a HOCON file or a keepalived.conf. The format is detected from the content.
      *
-     * @throws ConfigException with all faults
+     * @throws ConfigException if the file is unreadable or invalid; it lists all errors
      */
     public static LoadedConfig load(Path file) throws ConfigException {
         return load(file, HoconLoader.ofThisHost());
     }
 
     private static LoadedConfig load(Path file, HoconLoader loader) throws ConfigException {
-        // A pipe can be read only once.
+        // Read the file only once, because it may be a pipe.
         String text = ConfigFileReader.read(file);
         return isKeepalived(text)
                 ? KeepalivedImporter.load(KeepalivedImporter.convertText(file, text), loader)
                 : loader.load(file, text);
     }
 
-    /** Whether {@link #load(Path)} treats the file as a keepalived.conf; false if it can't be read. */
+    /** Returns whether {@link #load(Path)} treats the file as a keepalived.conf; false if it is unreadable. */
     public static boolean isKeepalived(Path file) {
         try {
             return isKeepalived(ConfigFileReader.read(file));
@@ -40,33 +47,42 @@ public final class ConfigLoader {
         }
     }
 
-    /** Whether a text is a keepalived.conf rather than HOCON. An instance decides, or else the first line that is not a comment. */
+    /** Returns whether the text declares a {@code vrrp_instance} or begins with keepalived syntax. */
     static boolean isKeepalived(String text) {
-        return INSTANCE.matcher(text).find()
-                || text.lines()
-                        .map(String::strip)
-                        .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith("//"))
-                        .findFirst()
-                        .filter(line -> KEEPALIVED.matcher(line).lookingAt()
-                                || Keywords.find(Keywords.Block.TOP, line.split("[\\s{]", 2)[0])
-                                        .filter(keyword -> !keyword.name().equals("include"))
-                                        .isPresent())
-                        .isPresent();
+        if (VRRP_INSTANCE.matcher(text).find()) {
+            return true;
+        }
+        Optional<String> firstStatement = text.lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith("//"))
+                .findFirst();
+        return firstStatement.filter(ConfigLoader::isKeepalivedStatement).isPresent();
+    }
+
+    private static boolean isKeepalivedStatement(String line) {
+        if (KEEPALIVED_SYNTAX.matcher(line).lookingAt()) {
+            return true;
+        }
+        String firstWord = line.split("[\\s{]", 2)[0];
+        // Both formats have the keyword "include".
+        return Keywords.find(Keywords.Block.TOP, firstWord)
+                .filter(keyword -> !keyword.name().equals("include"))
+                .isPresent();
     }
 
     /**
-     * Loads a configuration only to check it. Secrets that this process can't read cause only a warning.
+     * Loads a configuration for validation only. A secret that this process cannot read is a warning, not an error.
      *
-     * @throws ConfigException with all faults
+     * @throws ConfigException if the file is unreadable or invalid; it lists all errors
      */
     public static LoadedConfig loadForCheck(Path file) throws ConfigException {
         return load(file, HoconLoader.ofThisHost().forCheck());
     }
 
     /**
-     * Like {@link #loadForCheck(Path)}, for a keepalived.conf.
+     * Loads a keepalived.conf for validation only, like {@link #loadForCheck(Path)}.
      *
-     * @param configId the name that {@code @id} lines are compared with
+     * @param configId the host name that selects keepalived's conditional {@code @name} lines
      */
     public static LoadedConfig loadKeepalivedForCheck(Path keepalivedConf, String configId) throws ConfigException {
         return KeepalivedImporter.load(
@@ -75,9 +91,9 @@ public final class ConfigLoader {
     }
 
     /**
-     * Loads a keepalived.conf; faults and warnings cite its lines.
+     * Loads a keepalived.conf. Errors and warnings refer to its lines, not to the converted HOCON.
      *
-     * @param configId the name that {@code @id} lines are compared with
+     * @param configId the host name that selects keepalived's conditional {@code @name} lines
      */
     public static LoadedConfig loadKeepalived(Path keepalivedConf, String configId) throws ConfigException {
         return KeepalivedImporter.load(KeepalivedImporter.convert(keepalivedConf, configId), HoconLoader.ofThisHost());

@@ -2,13 +2,13 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.ConfigException;
 
-/** Reads the configuration at the start and at each reload. */
+/** Supplies the daemon's configuration, at startup and again on each reload. */
 @FunctionalInterface
 public interface ConfigSupplier {
     /**
-     * Reads the file as it is now.
+     * Reads the current content of the configuration file.
      *
-     * @throws ConfigException with every fault if it can't be used
+     * @throws ConfigException if the file is unreadable or invalid; it lists all errors
      */
     LoadedConfig load() throws ConfigException;
 }

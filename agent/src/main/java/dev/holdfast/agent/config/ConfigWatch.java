@@ -10,24 +10,27 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Knows whether the configuration on disk is valid, because the next start depends on it. It applies nothing. */
+/**
+ * Polls the configuration file and validates it when it changes, so that operators learn about a broken edit
+ * before it makes the next restart fail. It never applies a change; that takes an explicit reload.
+ */
 public final class ConfigWatch {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigWatch.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
-    /** An unchanged file is read too, but less often: what it includes, or a key file, may have changed. */
-    private static final int ROUNDS_PER_READ = 15;
+    /** An unchanged file is revalidated after this many polls, because an include or a key file may have changed. */
+    private static final int POLLS_PER_REVALIDATION = 15;
 
     private final ConfigSupplier source;
     private volatile Optional<String> fault = Optional.empty();
     private long lastModified;
-    private long rounds;
+    private long unchangedPolls;
 
     public ConfigWatch(ConfigSupplier source) {
         this.source = source;
     }
 
-    /** Reads the configuration now. */
+    /** Loads the configuration and records whether it is valid. */
     public synchronized LoadedConfig load() throws ConfigException {
         try {
             LoadedConfig loaded = source.load();
@@ -39,32 +42,33 @@ public final class ConfigWatch {
         }
     }
 
-    /** The first fault that the last reading found. */
+    /** Returns the first error message of the most recent load; empty if that load succeeded. */
     public Optional<String> fault() {
         return fault;
     }
 
     /**
-     * Starts watching, unless the file is a pipe, which can be read only once.
+     * Starts polling, unless the file is a pipe, which can be read only once.
      *
-     * @param busy whether there are so many adverts that the garbage of a needless reading could delay them
+     * @param busy returns true while the VRRP packet rate is so high that garbage collection could delay packets; an
+     *     unchanged file is not revalidated then
      */
     public void start(Scheduler scheduler, Path file, BooleanSupplier busy) {
         if (Files.isRegularFile(file)) {
             lastModified = file.toFile().lastModified();
-            scheduler.every("config-watch", () -> INTERVAL, () -> poll(file, busy));
+            scheduler.every("config-watch", () -> POLL_INTERVAL, () -> poll(file, busy));
         }
     }
 
     private void poll(Path file, BooleanSupplier busy) {
         long modified = file.toFile().lastModified();
-        if (modified != lastModified || (++rounds % ROUNDS_PER_READ == 0 && !busy.getAsBoolean())) {
+        if (modified != lastModified || (++unchangedPolls % POLLS_PER_REVALIDATION == 0 && !busy.getAsBoolean())) {
             lastModified = modified;
-            check();
+            validate();
         }
     }
 
-    private synchronized void check() {
+    private synchronized void validate() {
         boolean wasValid = fault.isEmpty();
         try {
             load();

@@ -13,26 +13,32 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The settings of healing and alerts that a host uses: those of its own file, otherwise the cluster's, otherwise the defaults. Pure. */
+/**
+ * The healing and alert settings that are in effect on this host. Operators can change a few settings
+ * ({@link SettingKey}) for the whole cluster with {@code holdfast set}. A value in the host's own file takes
+ * precedence over the cluster-wide value, which takes precedence over the default.
+ *
+ * @param local records which of these settings the host's file overrides
+ */
 public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSettings local) {
-    /** The value of {@link SettingKey#ALERTS} without a URL. */
+    /** The value of {@link SettingKey#ALERTS} that disables the webhook. */
     public static final String OFF = "off";
 
-    /** The channel between the agents cuts longer texts off. */
+    /** The maximum length of a value. The channel between the agents truncates longer strings. */
     public static final int MAX_LENGTH = 1000;
 
-    /** Combines a host's file with the cluster's settings. */
+    /** Combines a host's file with the cluster-wide settings, which are replicated in the member list. */
     public static EffectiveSettings of(HoldfastConfig file, MemberList cluster) {
-        EffectiveSettings all = new EffectiveSettings(file.swarm(), file.alerts(), file.local());
+        EffectiveSettings settings = new EffectiveSettings(file.swarm(), file.alerts(), file.local());
         for (ClusterSetting setting : cluster.settings()) {
             if (!file.local().overridden().contains(setting.key())) {
-                all = all.withIfValid(setting).orElse(all);
+                settings = settings.withIfValid(setting).orElse(settings);
             }
         }
-        return all;
+        return settings;
     }
 
-    /** {@return these settings with another host's value; empty if that is invalid here} */
+    /** Returns a copy with the cluster-wide setting applied; empty if its value is invalid on this host. */
     public Optional<EffectiveSettings> withIfValid(ClusterSetting setting) {
         try {
             return Optional.of(with(setting.key(), setting.value()));
@@ -42,24 +48,23 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
     }
 
     /**
-     * {@return these settings with one value replaced}
+     * Returns a copy with one value replaced.
      *
-     * @throws IllegalArgumentException if the value is invalid; the message says what is accepted, and does not quote it
+     * @throws IllegalArgumentException if the value is invalid; the message describes the valid values and does not
+     *     quote the invalid one
      */
     public EffectiveSettings with(SettingKey key, String value) {
         return switch (key) {
-            case POLICY -> new EffectiveSettings(swarm.withMode(policy(value)), alerts, local);
-            case WITNESSES -> new EffectiveSettings(swarm.withWitnesses(witnesses(value)), alerts, local);
-            case ALERTS ->
-                new EffectiveSettings(
-                        swarm,
-                        new AlertsConfig(
-                                alertUrl(value).map(url -> AlertsReader.webhook(url, local)), alerts.program()),
-                        local);
+            case POLICY -> new EffectiveSettings(swarm.withMode(parsePolicy(value)), alerts, local);
+            case WITNESSES -> new EffectiveSettings(swarm.withWitnesses(parseWitnesses(value)), alerts, local);
+            case ALERTS -> {
+                Optional<AlertsConfig.Webhook> webhook = alertUrl(value).map(url -> AlertsReader.webhook(url, local));
+                yield new EffectiveSettings(swarm, new AlertsConfig(webhook, alerts.program()), local);
+            }
         };
     }
 
-    /** {@return a value in its canonical form} That of {@link SettingKey#ALERTS} is a secret. */
+    /** Returns a setting's value in canonical form. The value of {@link SettingKey#ALERTS} is a secret. */
     public String value(SettingKey key) {
         return switch (key) {
             case POLICY -> swarm.heal().mode().label();
@@ -74,12 +79,13 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
         };
     }
 
-    private static HealMode policy(String value) {
+    private static HealMode parsePolicy(String value) {
         return Optional.ofNullable(LabelledEnum.parse(HealMode.class, value))
                 .orElseThrow(() -> new IllegalArgumentException("the policy must be guarded or observe"));
     }
 
-    private List<Witness> witnesses(String value) {
+    /** Parses the witnesses: the addresses that must be reachable before this host may heal the Swarm. */
+    private List<Witness> parseWitnesses(String value) {
         try {
             return Stream.of(value.split("[,\\s]+", -1))
                     .map(text -> SwarmReader.witness(text, swarm.vips()))
@@ -90,7 +96,11 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
         }
     }
 
-    /** Parses an alert URL, or {@link #OFF}. Throws as {@link #with} does. */
+    /**
+     * Parses an alert URL, and returns empty for {@link #OFF}.
+     *
+     * @throws IllegalArgumentException if the value is neither
+     */
     public static Optional<URI> alertUrl(String value) {
         try {
             return value.equals(OFF) ? Optional.empty() : Optional.of(AlertsReader.url(value));

@@ -11,13 +11,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Reads the sync groups and checks them against the instances and each other. */
+/**
+ * Reads {@code vrrp.groups}. A sync group is a set of VRRP instances that fail over together. This reader checks
+ * that every member exists and belongs to only one group.
+ */
 final class GroupReader {
     private static final String MEMBERS_FORM = "a list of the names of instances, at least one";
 
     private final ConfigReport report;
     private final Map<String, InstanceConfig> instances = new LinkedHashMap<>();
-    private final Map<String, String> groupOf = new LinkedHashMap<>();
+    private final Map<String, String> groupByInstance = new LinkedHashMap<>();
 
     GroupReader(ConfigReport report, List<InstanceConfig> instances) {
         this.report = report;
@@ -25,20 +28,23 @@ final class GroupReader {
     }
 
     /**
-     * Reads {@code groups}.
+     * Reads all groups, sorted by name.
      *
-     * @param tracks reads what a group tracks
-     * @param hooks reads a group's hooks
+     * @param trackReader reads a group's {@code track} section
+     * @param hookReader reads a group's {@code notify} section
      */
     List<GroupConfig> groups(
-            HoconSection vrrp, Function<HoconSection, TrackConfig> tracks, Function<HoconSection, NotifyConfig> hooks) {
+            HoconSection vrrp,
+            Function<HoconSection, TrackConfig> trackReader,
+            Function<HoconSection, NotifyConfig> hookReader) {
         List<GroupConfig> groups = new ArrayList<>();
         for (HoconSection.Named named : vrrp.named("groups")) {
             HoconSection section = named.section();
             NameRules.check(report, section.path(), named.name());
-            List<String> members = members(named.name(), section);
-            TrackConfig track = tracks.apply(section.section("track"));
-            NotifyConfig notify = hooks.apply(section.section("notify"))
+            List<String> members = readMembers(named.name(), section);
+            TrackConfig track = trackReader.apply(section.section("track"));
+            NotifyConfig notify = hookReader
+                    .apply(section.section("notify"))
                     .withPriorityChanges(section.bool("notify-priority-changes", false));
             section.finish();
             groups.add(new GroupConfig(named.name(), members, track, notify));
@@ -46,7 +52,7 @@ final class GroupReader {
         return groups;
     }
 
-    private List<String> members(String group, HoconSection section) {
+    private List<String> readMembers(String group, HoconSection section) {
         section.requirePresent("members", MEMBERS_FORM);
         if (section.isEmptyList("members")) {
             report.fault(FaultReason.OUT_OF_RANGE, section.path("members"), "[]", MEMBERS_FORM);
@@ -55,34 +61,37 @@ final class GroupReader {
         for (Placed<String> member : section.list("members", MEMBERS_FORM, text -> text)) {
             String name = member.value();
             if (!instances.containsKey(name)) {
-                String known = instances.isEmpty() ? "there is none" : String.join(", ", instances.keySet());
+                String knownNames = instances.isEmpty() ? "there is none" : String.join(", ", instances.keySet());
                 report.fault(
                         FaultReason.DANGLING_REFERENCE,
                         member.path(),
                         name,
-                        "the name of an instance under holdfast.vrrp.instances (" + known + ")"
+                        "the name of an instance under holdfast.vrrp.instances (" + knownNames + ")"
                                 + Suggestions.didYouMean(name, instances.keySet()));
                 continue;
             }
-            String other = groupOf.putIfAbsent(name, group);
-            if (other != null) {
+            String otherGroup = groupByInstance.putIfAbsent(name, group);
+            if (otherGroup != null) {
                 report.fault(
-                        FaultReason.DUPLICATE, member.path(), name, "each instance in one group; it is in " + other);
+                        FaultReason.DUPLICATE,
+                        member.path(),
+                        name,
+                        "each instance in one group; it is in " + otherGroup);
                 continue;
             }
             members.add(name);
         }
-        comparePriorities(section, members);
+        warnIfPrioritiesDiffer(section, members);
         return members;
     }
 
-    private void comparePriorities(HoconSection section, List<String> members) {
-        long priorities = members.stream()
-                .map(instances::get)
-                .map(member -> member == null ? 0 : member.spec().priority())
+    private void warnIfPrioritiesDiffer(HoconSection section, List<String> members) {
+        long distinctPriorities = instances.values().stream()
+                .filter(instance -> members.contains(instance.name()))
+                .map(instance -> instance.spec().priority())
                 .distinct()
                 .count();
-        if (priorities > 1) {
+        if (distinctPriorities > 1) {
             report.warn(
                     WarningReason.GROUP_PRIORITIES,
                     section.path("members"),

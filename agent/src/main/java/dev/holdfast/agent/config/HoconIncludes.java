@@ -23,10 +23,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Reads the includes of a HOCON file. Only files are allowed, and paths are relative to the including file. Depth and
- * number are limited, so loading always ends.
+ * Resolves HOCON's {@code include} statements for {@link HoconLoader}, in place of typesafe-config's default
+ * includer. Only files can be included, and paths are relative to the including file. The depth and the number
+ * of includes are limited, so that a cycle is reported as an error.
+ *
+ * <p>Each file has its own instance. All instances of one load share the file counter and the texts read so far.
  */
 final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigIncluderURL, ConfigIncluderClasspath {
     private static final int MAX_DEPTH = 16;
@@ -40,18 +44,22 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
         SUFFIXES.put(".properties", ConfigSyntax.PROPERTIES);
     }
 
-    private final String includer;
-    private final Optional<Path> folder;
+    private final String currentFile;
+    private final Optional<Path> directory;
     private final int depth;
-    private final Map<String, String> texts;
-    private final int[] fileCount;
+    private final Map<String, String> textsByFile;
+    private final AtomicInteger fileCount;
 
     private HoconIncludes(
-            String includer, Optional<Path> folder, int depth, Map<String, String> texts, int[] fileCount) {
-        this.includer = includer;
-        this.folder = folder;
+            String currentFile,
+            Optional<Path> directory,
+            int depth,
+            Map<String, String> textsByFile,
+            AtomicInteger fileCount) {
+        this.currentFile = currentFile;
+        this.directory = directory;
         this.depth = depth;
-        this.texts = texts;
+        this.textsByFile = textsByFile;
         this.fileCount = fileCount;
     }
 
@@ -75,27 +83,27 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
      * Creates the includer for one main text.
      *
      * @param name the file name to show in messages
-     * @param folder the base directory of includes; empty if the text does not come from a file and can't include any
+     * @param directory the base directory of includes; empty if the text does not come from a file and can't include any
      */
-    static HoconIncludes of(String name, Optional<Path> folder) {
-        return new HoconIncludes(name, folder, 0, new HashMap<>(), new int[1]);
+    static HoconIncludes of(String name, Optional<Path> directory) {
+        return new HoconIncludes(name, directory, 0, new HashMap<>(), new AtomicInteger());
     }
 
-    /** Parses a text with what it includes; substitutions are not resolved. */
+    /** Parses a text and its includes, without resolving substitutions. */
     ConfigObject parse(String text, ConfigSyntax syntax) {
-        texts.put(includer, text);
+        textsByFile.put(currentFile, text);
         return ConfigFactory.parseString(
                         text,
                         ConfigParseOptions.defaults()
                                 .setSyntax(syntax)
-                                .setOriginDescription(includer)
+                                .setOriginDescription(currentFile)
                                 .setIncluder(this))
                 .root();
     }
 
-    /** Returns the text of a file that was read, by the name used in positions. */
+    /** Returns the text of a parsed file, given its name as in {@link Position#file()}. */
     Optional<String> text(String name) {
-        return Optional.ofNullable(texts.get(name));
+        return Optional.ofNullable(textsByFile.get(name));
     }
 
     @Override
@@ -104,35 +112,39 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
     }
 
     @Override
-    public ConfigObject include(ConfigIncludeContext context, String what) {
-        if (folder.isEmpty()) {
-            throw refused("no include, because this text does not come from a file");
+    public ConfigObject include(ConfigIncludeContext context, String target) {
+        if (directory.isEmpty()) {
+            throw includeError("no include, because this text does not come from a file");
         }
-        Path named;
+        Path resolved;
         try {
-            named = folder.get().resolve(what);
+            resolved = directory.get().resolve(target);
         } catch (InvalidPathException e) {
-            throw refused("include and the name of a file");
+            throw includeError("include and the name of a file");
         }
-        List<Path> found = SUFFIXES.keySet().stream().anyMatch(what::endsWith)
-                ? List.of(named)
-                : SUFFIXES.keySet().stream()
-                        .map(suffix -> Path.of(named + suffix))
-                        .toList();
-        found = found.stream().filter(Files::exists).toList();
-        if (found.isEmpty() && !context.parseOptions().getAllowMissing()) {
-            throw new RefusedException(ConfigFileReader.missing(named));
+        List<Path> existingFiles =
+                listCandidates(resolved, target).stream().filter(Files::exists).toList();
+        if (existingFiles.isEmpty() && !context.parseOptions().getAllowMissing()) {
+            throw new RefusedException(ConfigFileReader.missing(resolved));
         }
         ConfigObject included = ConfigFactory.empty().root();
-        for (Path file : found) {
+        for (Path file : existingFiles) {
             included = included.withFallback(read(file));
         }
         return included;
     }
 
+    /** Returns the file itself if its name has a known suffix, or else the file with each suffix appended. */
+    private static List<Path> listCandidates(Path file, String target) {
+        if (SUFFIXES.keySet().stream().anyMatch(target::endsWith)) {
+            return List.of(file);
+        }
+        return SUFFIXES.keySet().stream().map(suffix -> Path.of(file + suffix)).toList();
+    }
+
     private ConfigObject read(Path file) {
-        if (depth == MAX_DEPTH || ++fileCount[0] > MAX_FILES) {
-            throw refused(
+        if (depth == MAX_DEPTH || fileCount.incrementAndGet() > MAX_FILES) {
+            throw includeError(
                     "at most " + MAX_DEPTH + " nested files and " + MAX_FILES + " in total; does one include itself?");
         }
         String name = file.toString();
@@ -142,7 +154,7 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
                 .findFirst()
                 .orElse(ConfigSyntax.CONF);
         try {
-            return new HoconIncludes(name, Optional.of(file.resolveSibling("")), depth + 1, texts, fileCount)
+            return new HoconIncludes(name, Optional.of(file.resolveSibling("")), depth + 1, textsByFile, fileCount)
                     .parse(ConfigFileReader.read(file), syntax);
         } catch (ConfigException e) {
             throw new RefusedException(e);
@@ -150,22 +162,22 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
     }
 
     @Override
-    public ConfigObject includeFile(ConfigIncludeContext context, File what) {
-        return include(context, what.getPath());
+    public ConfigObject includeFile(ConfigIncludeContext context, File target) {
+        return include(context, target.getPath());
     }
 
     @Override
-    public ConfigObject includeURL(ConfigIncludeContext context, URL what) {
-        throw refused("include of files only, not of url(...)");
+    public ConfigObject includeURL(ConfigIncludeContext context, URL target) {
+        throw includeError("include of files only, not of url(...)");
     }
 
     @Override
-    public ConfigObject includeResources(ConfigIncludeContext context, String what) {
-        throw refused("include of files only, not of classpath(...)");
+    public ConfigObject includeResources(ConfigIncludeContext context, String target) {
+        throw includeError("include of files only, not of classpath(...)");
     }
 
-    private RefusedException refused(String accepted) {
+    private RefusedException includeError(String accepted) {
         return new RefusedException(new ConfigException(
-                List.of(new ConfigFault(FaultReason.OUT_OF_RANGE, Position.of(includer), "include", "", accepted))));
+                List.of(new ConfigFault(FaultReason.OUT_OF_RANGE, Position.of(currentFile), "include", "", accepted))));
     }
 }

@@ -15,6 +15,7 @@ import dev.holdfast.config.report.Position;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,21 +28,31 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Turns HOCON into records, or into a list of all errors. {@link ConfigHostChecks} checks separately whether this host has
- * the interfaces and scripts.
+ * Loads Holdfast's HOCON configuration into a {@link HoldfastConfig}. It parses the text with typesafe-config,
+ * passes each section to its reader, and reports all errors together, each with its file and line.
+ *
+ * <p>Whether the host has the configured interfaces and scripts is checked separately, by
+ * {@link ConfigHostChecks}.
  */
 public final class HoconLoader {
     private static final Pattern SECRET_LINE = Pattern.compile("(?i)pass|secret|alerts|://|\\bkey");
-    private static final Pattern BARE_URL = Pattern.compile("url\\h*+[=:]\\h*+https?:");
-    private static final String NODE = "a name of 1..253 letters, digits, dots, - and _";
+    private static final Pattern UNQUOTED_URL = Pattern.compile("url\\h*+[=:]\\h*+https?:");
+    private static final String NODE_FORM = "a name of 1..253 letters, digits, dots, - and _";
 
+    private static final int MAX_PARSER_MESSAGE_LENGTH = 200;
+
+    // A syntax error is checked for secrets in its own line and in this many neighbouring lines.
+    private static final int LINES_BEFORE_ERROR = 2;
+    private static final int LINES_AFTER_ERROR = 1;
     private final Map<String, String> environment;
     private final Supplier<String> hostName;
     private final boolean secretsOptional;
 
     /**
-     * @param environment for DOCKER_HOST and CREDENTIALS_DIRECTORY
-     * @param hostName the default of {@code node}
+     * Creates a loader.
+     *
+     * @param environment the environment variables, such as DOCKER_HOST and CREDENTIALS_DIRECTORY
+     * @param hostName supplies the default of {@code holdfast.node}
      */
     public HoconLoader(Map<String, String> environment, Supplier<String> hostName) {
         this(environment, hostName, false);
@@ -61,7 +72,7 @@ public final class HoconLoader {
         return new HoconLoader(environment, hostName, true);
     }
 
-    /** A loader for this process and host. */
+    /** Returns a loader that uses this process's environment and the local host name. */
     public static HoconLoader ofThisHost() {
         return new HoconLoader(System.getenv(), HoconLoader::kernelHostName);
     }
@@ -96,15 +107,18 @@ public final class HoconLoader {
         HoconSection top = HoconSection.root(report, root);
         top.requirePresent("holdfast", "all keys inside holdfast { ... }; holdfast init writes a first configuration");
         HoconSection holdfast = top.section("holdfast");
-        HoldfastConfig config = holdfast(holdfast, report);
+        HoldfastConfig config = readConfig(holdfast, report);
         top.finish();
         report.throwIfFaulty();
-        refuseForcingChecks(config, report);
+        rejectForcingChecks(config, report);
         return new LoadedConfig(config, report.warnings(), report.positions());
     }
 
-    /** A hook that forces can be skipped. A check cannot, because a sick host would then look healthy. */
-    private static void refuseForcingChecks(HoldfastConfig config, ConfigReport report) throws ConfigException {
+    /**
+     * Rejects check scripts that run {@code docker swarm init --force-new-cluster}. Such a hook is simply skipped at
+     * run time, but skipping a check would make an unhealthy host appear healthy.
+     */
+    private static void rejectForcingChecks(HoldfastConfig config, ConfigReport report) throws ConfigException {
         if (config.scriptsMayForce()) {
             return;
         }
@@ -113,17 +127,18 @@ public final class HoconLoader {
                 ScriptReview.of(script.command())
                         .force()
                         .ifPresent(
-                                place -> report.fault(
+                                location -> report.fault(
                                         FaultReason.CHECK_FORCES_SWARM,
                                         "holdfast.vrrp.scripts." + HoconSection.keyOf(script.name()) + ".command",
                                         "",
-                                        "a check without the force in " + place
+                                        "a check without the force in " + location
                                                 + ", because Holdfast heals the Swarm itself; or holdfast.vrrp.scripts-may-force = true"));
             }
         }
         report.throwIfFaulty();
     }
 
+    /** Parses the text and resolves its substitutions. Syntax errors are reported without revealing secrets. */
     static ConfigObject parse(String name, String text, HoconIncludes includes) throws ConfigException {
         String accepted;
         Position position;
@@ -134,8 +149,13 @@ public final class HoconLoader {
         } catch (com.typesafe.config.ConfigException e) {
             position = KeyPositions.ofOrigin(name, e.origin());
             String faultyText = includes.text(position.file()).orElse(text);
-            accepted = "HOCON" + (mayShow(faultyText, position.line(), e) ? " (" + parserMessage(name, e) + ")" : "")
-                    + (BARE_URL.matcher(faultyText).find() ? ", with each URL in double quotes" : "");
+            accepted = "HOCON";
+            if (isSafeToShow(faultyText, position.line(), e)) {
+                accepted += " (" + formatParserMessage(name, e) + ")";
+            }
+            if (UNQUOTED_URL.matcher(faultyText).find()) {
+                accepted += ", with each URL in double quotes";
+            }
         } catch (StackOverflowError e) {
             position = Position.of(name);
             accepted = "HOCON (this is nested too deeply)";
@@ -144,69 +164,65 @@ public final class HoconLoader {
     }
 
     /**
-     * Whether the parser's message is safe to show. It quotes the input, which may contain a password, and an unclosed
-     * quote can span many lines.
+     * Returns whether the parser's message can be shown. The message quotes the input, which may contain a password.
      */
-    private static boolean mayShow(String text, int line, com.typesafe.config.ConfigException e) {
-        boolean atPassword = text.lines()
-                .skip(Math.max(0, line - 3))
-                .limit(line == 0 ? Long.MAX_VALUE : 4)
-                .anyMatch(candidate -> SECRET_LINE.matcher(candidate).find());
-        return !atPassword && !String.valueOf(e.getMessage()).contains("://") && (!(e instanceof Parse) || line > 0);
+    private static boolean isSafeToShow(String text, int line, com.typesafe.config.ConfigException e) {
+        boolean isLineKnown = line > 0;
+        if (String.valueOf(e.getMessage()).contains("://") || (e instanceof Parse && !isLineKnown)) {
+            return false;
+        }
+        Stream<String> quotableLines = text.lines();
+        if (isLineKnown) {
+            quotableLines = quotableLines
+                    .skip(Math.max(0, line - 1 - LINES_BEFORE_ERROR))
+                    .limit(LINES_BEFORE_ERROR + 1 + LINES_AFTER_ERROR);
+        }
+        return quotableLines.noneMatch(SECRET_LINE.asPredicate());
     }
 
-    private static String parserMessage(String name, com.typesafe.config.ConfigException e) {
+    private static String formatParserMessage(String name, com.typesafe.config.ConfigException e) {
         String message = Optional.ofNullable(e.getMessage()).orElse("no further details");
         String withoutPosition = message.replaceFirst("^" + Pattern.quote(name) + ": (\\d+: )?", "")
                 .replaceFirst("^[^ ]+: \\d+: ", "")
                 .replaceAll("\\s+", " ");
-        return withoutPosition.length() <= 200 ? withoutPosition : withoutPosition.substring(0, 200) + "...";
+        if (withoutPosition.length() <= MAX_PARSER_MESSAGE_LENGTH) {
+            return withoutPosition;
+        }
+        return withoutPosition.substring(0, MAX_PARSER_MESSAGE_LENGTH) + "...";
     }
 
-    private HoldfastConfig holdfast(HoconSection holdfast, ConfigReport report) {
-        String node = holdfast.scalar("node", NODE, HoconLoader::node).orElseGet(hostName);
+    private HoldfastConfig readConfig(HoconSection holdfast, ConfigReport report) {
+        String node = holdfast.scalar("node", NODE_FORM, HoconLoader::validateNodeName)
+                .orElseGet(hostName);
 
         HoconSection log = holdfast.section("log");
         LogSetup.Format logFormat = log.choice("format", List.of(LogSetup.Format.values()), LogSetup.Format.TEXT);
         log.finish();
 
-        HoconSection http = holdfast.section("http");
-        HttpConfig httpConfig = new HttpConfig(
-                http.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
-                        .orElseGet(() -> SocketAddresses.listen("0.0.0.0:9651")),
-                http
-                        .list(
-                                "allowed-hosts",
-                                "a DNS name without a port, such as swarm.example.com",
-                                SocketAddresses::dnsName)
-                        .stream()
-                        .map(HoconSection.Placed::value)
-                        .toList(),
-                http.bool("keepalived-metrics", false));
-        http.finish();
+        HttpConfig httpConfig = readHttp(holdfast.section("http"));
 
         SecretFileReader secretFiles = new SecretFileReader(report, environment, secretsOptional);
         HoconSection swarmSection = holdfast.section("swarm");
-        boolean swarmWatched = swarmSection.bool("enabled", true);
+        boolean swarmEnabled = swarmSection.bool("enabled", true);
         HoconSection vrrp = holdfast.section("vrrp");
         ScriptWritePolicy writers =
                 vrrp.choice("script-writers", List.of(ScriptWritePolicy.values()), ScriptWritePolicy.GROUP);
-        InstanceReader reader = new InstanceReader(
+        InstanceReader instanceReader = new InstanceReader(
                 report,
                 node,
-                new TrackerReader(vrrp, writers, swarmWatched, report),
+                new TrackerReader(vrrp, writers, swarmEnabled, report),
                 new AuthenticationReader(report, secretFiles),
                 new HookReader(writers));
-        VrrpConfig vrrpConfig = reader.instances(vrrp);
+        VrrpConfig vrrpConfig = instanceReader.instances(vrrp);
         vrrp.finish();
 
         SwarmReader swarmReader = new SwarmReader(report, environment);
-        SwarmConfig swarm = swarmReader.swarm(swarmSection, swarmWatched, reader.virtualAddresses());
+        SwarmConfig swarm = swarmReader.swarm(swarmSection, swarmEnabled, instanceReader.virtualAddresses());
         PeersConfig peers =
-                new PeersReader(report, secretFiles).read(holdfast.section("peers"), reader.virtualAddresses());
+                new PeersReader(report, secretFiles).read(holdfast.section("peers"), instanceReader.virtualAddresses());
         HoconSection alertsSection = holdfast.secretSection("alerts");
-        LocalSettings local =
-                AlertsReader.localSettings(alertsSection, overridden(swarmSection.section("heal"), alertsSection));
+        LocalSettings local = AlertsReader.localSettings(
+                alertsSection, findOverriddenSettings(swarmSection.section("heal"), alertsSection));
         AlertsConfig alerts = AlertsReader.read(alertsSection, local, writers, report);
         holdfast.finish();
         if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {
@@ -222,7 +238,18 @@ public final class HoconLoader {
         return new HoldfastConfig(node, logFormat, httpConfig, vrrpConfig, swarm, peers, alerts, local);
     }
 
-    private static Set<SettingKey> overridden(HoconSection heal, HoconSection alerts) {
+    private static HttpConfig readHttp(HoconSection http) {
+        InetSocketAddress listen = http.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
+                .orElseGet(() -> SocketAddresses.listen("0.0.0.0:9651"));
+        List<String> allowedHosts = HoconSection.Placed.values(http.list(
+                "allowed-hosts", "a DNS name without a port, such as swarm.example.com", SocketAddresses::dnsName));
+        boolean keepalivedMetrics = http.bool("keepalived-metrics", false);
+        http.finish();
+        return new HttpConfig(listen, allowedHosts, keepalivedMetrics);
+    }
+
+    /** Returns the cluster-wide settings for which the file has a value of its own. */
+    private static Set<SettingKey> findOverriddenSettings(HoconSection heal, HoconSection alerts) {
         return Stream.of(SettingKey.values())
                 .filter(key -> switch (key) {
                     case POLICY -> heal.has("policy");
@@ -232,9 +259,9 @@ public final class HoconLoader {
                 .collect(Collectors.toSet());
     }
 
-    private static String node(String text) {
+    private static String validateNodeName(String text) {
         if (!text.matches("[A-Za-z0-9._-]{1,253}")) {
-            throw new IllegalArgumentException(NODE);
+            throw new IllegalArgumentException(NODE_FORM);
         }
         return text;
     }

@@ -8,16 +8,17 @@ import java.net.InetSocketAddress;
 import java.util.List;
 
 /**
- * Everything the agent is configured with.
+ * The agent's complete, validated configuration: the {@code holdfast} object of the file, as {@link HoconLoader}
+ * reads it. The keys are described in docs/reference/configuration.md.
  *
- * @param node this host's name among the agents; default: the host name
- * @param log the form of the log
- * @param http the read-only HTTP interface
- * @param vrrp the virtual routers and the scripts they track
+ * @param node this host's name among the agents
+ * @param log the log format
+ * @param http the read-only HTTP server
+ * @param vrrp the virtual routers and their health checks
  * @param swarm how the agent monitors and heals Docker Swarm
- * @param peers the channel between the agents
- * @param alerts where messages for people go
- * @param local how the file relates to the cluster's settings
+ * @param peers the TLS channel between the agents
+ * @param alerts where alerts for operators are delivered
+ * @param local which cluster-wide settings this file overrides
  */
 public record HoldfastConfig(
         String node,
@@ -29,7 +30,11 @@ public record HoldfastConfig(
         AlertsConfig alerts,
         LocalSettings local) {
 
-    /** Whether a script that forces a new Swarm cluster may run. Only the file can allow that: whoever pauses healing with {@code holdfast set} wants no force at all. */
+    /**
+     * Returns whether user scripts may run {@code docker swarm init --force-new-cluster}. They may if the file
+     * allows it explicitly or turns Holdfast's own healing off. Cluster-wide settings are ignored here, because an
+     * operator who pauses healing with {@code holdfast set} does not want a script to take over.
+     */
     public boolean scriptsMayForce() {
         return vrrp.scriptsMayForce()
                 || !swarm.enabled()
@@ -37,21 +42,22 @@ public record HoldfastConfig(
     }
 
     /**
-     * The read-only HTTP interface.
+     * The read-only HTTP server for the status page and the metrics.
      *
-     * @param listen a literal address and a port 1..65535; default {@code 0.0.0.0:9651}
-     * @param allowedHosts DNS names to answer under, besides this host's own
+     * @param listen the address and port to bind
+     * @param allowedHosts the DNS names accepted in the Host header, besides this host's own names
      * @param keepalivedMetrics whether {@code /metrics} also exports the metric names of keepalived-exporter
      */
     public record HttpConfig(InetSocketAddress listen, List<String> allowedHosts, boolean keepalivedMetrics) {}
 
     /**
-     * The channel between the agents.
+     * The mutual TLS channel between the agents.
      *
-     * @param listen a literal address and a port 1..65535; default {@code 0.0.0.0:9652}
-     * @param secrets this agent authenticates with the first and accepts all of them; empty: there is no channel
-     * @param seeds agents to ask for the member list
-     * @param signAdverts when adverts are signed with a key from the secret
+     * @param listen the address and port to bind
+     * @param secrets the cluster secrets: this agent authenticates with the first and accepts any of them; without a
+     *     secret, the channel is disabled
+     * @param seeds the agents from which to fetch the member list
+     * @param signAdverts when VRRP adverts are signed with a key derived from the secret
      */
     public record PeersConfig(
             InetSocketAddress listen,
@@ -66,7 +72,7 @@ public record HoldfastConfig(
             seeds = List.copyOf(seeds);
         }
 
-        /** {@return whether there is a channel} */
+        /** Returns whether the channel is enabled. */
         public boolean isOn() {
             return !secrets.isEmpty();
         }
@@ -74,11 +80,11 @@ public record HoldfastConfig(
 
     /** The values of {@code peers.sign-adverts}. */
     public enum SignAdverts {
-        /** Once the member list says so. */
+        /** Adverts are signed once signing has been enabled cluster-wide, for example by {@code holdfast sign}. */
         AUTO,
-        /** From the first advert on. */
+        /** Adverts are signed from the start. */
         ALWAYS,
-        /** Another VRRP program takes part for good. */
+        /** Adverts are never signed, for networks where another VRRP implementation takes part. */
         NEVER
     }
 }

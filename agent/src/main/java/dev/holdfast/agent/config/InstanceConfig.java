@@ -3,11 +3,11 @@ package dev.holdfast.agent.config;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 
 /**
- * One virtual router with its trackers and hooks.
+ * The configuration of one VRRP instance (a virtual router), from {@code holdfast.vrrp.instances.NAME}.
  *
- * @param spec what the engine runs
- * @param track what raises or lowers its priority, or faults it
- * @param hooks the programs that its transitions start
+ * @param spec the protocol settings that the VRRP engine runs
+ * @param track the health checks that change the instance's priority or put it into the FAULT state
+ * @param hooks the commands to run when the instance changes state
  */
 public record InstanceConfig(InstanceSpec spec, TrackConfig track, NotifyConfig hooks) {
 

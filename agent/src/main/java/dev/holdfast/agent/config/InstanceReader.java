@@ -5,14 +5,11 @@ import dev.holdfast.agent.config.VrrpConfig.GroupConfig;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.text.Durations;
-import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.LinkAddress;
 import dev.holdfast.vrrp.engine.spec.LinkDelay;
-import dev.holdfast.vrrp.engine.spec.Routing;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -28,28 +25,44 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Reads the virtual routers and checks them against each other. */
+/**
+ * Reads the {@code holdfast.vrrp} section for {@link HoconLoader}, above all its instances (virtual routers). It
+ * delegates the subsections to other readers, and checks that no two instances share an address or a router ID.
+ * It keeps state across instances, so each load needs a new reader.
+ */
 final class InstanceReader {
-    // The address count of an advert is one byte. For IPv6, the 1500 bytes of a packet are the tighter limit.
+    // An advert (VRRP's heartbeat packet) counts its addresses in one byte. For IPv6, the MTU of 1500 bytes is the
+    // tighter limit.
     private static final int MAX_IPV4_ADDRESSES = 255;
     private static final int MAX_IPV6_ADDRESSES = 90;
+    private static final int MAX_ROUTER_ID = 255;
+
+    // Version 2 encodes the advert interval as 8 bits of seconds, version 3 as 12 bits of centiseconds.
+    private static final Duration V2_INTERVAL_UNIT = Duration.ofSeconds(1);
+    private static final Duration V2_MAX_INTERVAL = Duration.ofSeconds(255);
+    private static final Duration V3_INTERVAL_UNIT = Duration.ofMillis(10);
+    private static final Duration V3_MAX_INTERVAL = Duration.ofMillis(40_950);
+
+    private static final Duration MAX_PREEMPT_DELAY = Duration.ofSeconds(1000);
     private static final Duration MAX_LINK_DELAY = Duration.ofSeconds(255);
     private static final Duration MAX_STARTUP_DELAY = Duration.ofHours(1);
     private static final Duration MAX_LIFETIME = Duration.ofHours(1);
     private static final String LIFETIME_FORM = "auto, off, or whole seconds 1s..1h";
 
     private final ConfigReport report;
-    private final PriorityReader priorities;
-    private final AuthenticationReader authentication;
+    private final PriorityReader priorityReader;
+    private final AuthenticationReader authenticationReader;
     private final HookReader hookReader;
-    private final TrackerReader trackers;
+    private final TrackerReader trackerReader;
     private final Set<IpAddress> virtualAddresses = new LinkedHashSet<>();
-    private final Map<LinkAddress, String> claimed = new HashMap<>();
+    private final Map<LinkAddress, String> ownerByAddress = new HashMap<>();
     private final Map<Router, List<RouterUser>> routers = new HashMap<>();
-    private final TransportReader transports;
+    private final TransportReader transportReader;
     private final ProtocolOptionsReader protocolReader;
-    private final VirtualMacReader virtualMacs;
+    private final VirtualMacReader virtualMacReader;
 
     /** The identity of a virtual router (RFC 9568 section 5.2.3). */
     private record Router(String interfaceName, int virtualRouterId, IpFamily family) {}
@@ -57,21 +70,21 @@ final class InstanceReader {
     /** An instance that uses a router identity. Several may share one if their unicast peers differ. */
     private record RouterUser(String name, Transport transport) {}
 
-    /** @param node this node's name, for {@code priorities} */
+    /** Creates a reader for the host named {@code node}, which selects the entry of each {@code priorityReader} map. */
     InstanceReader(
             ConfigReport report,
             String node,
-            TrackerReader trackers,
-            AuthenticationReader authentication,
+            TrackerReader trackerReader,
+            AuthenticationReader authenticationReader,
             HookReader hookReader) {
         this.report = report;
-        this.priorities = new PriorityReader(report, node);
-        this.authentication = authentication;
+        this.priorityReader = new PriorityReader(report, node);
+        this.authenticationReader = authenticationReader;
         this.hookReader = hookReader;
-        this.trackers = trackers;
-        this.transports = new TransportReader(report);
+        this.trackerReader = trackerReader;
+        this.transportReader = new TransportReader(report);
         this.protocolReader = new ProtocolOptionsReader(report);
-        this.virtualMacs = new VirtualMacReader(report);
+        this.virtualMacReader = new VirtualMacReader(report);
     }
 
     /** Reads everything in {@code vrrp} except the trackers. */
@@ -81,28 +94,28 @@ final class InstanceReader {
         List<InstanceConfig> instances = new ArrayList<>();
         for (HoconSection.Named named : vrrp.named("instances")) {
             NameRules.check(report, named.section().path(), named.name());
-            instances.add(instance(named.name(), named.section(), defaultVersion));
+            instances.add(readInstance(named.name(), named.section(), defaultVersion));
         }
         List<GroupConfig> groups =
-                new GroupReader(report, instances).groups(vrrp, trackers::track, hookReader::readForGroup);
+                new GroupReader(report, instances).groups(vrrp, trackerReader::track, hookReader::readForGroup);
         Duration startupDelay = vrrp.duration("startup-delay", Duration.ZERO, MAX_STARTUP_DELAY, Duration.ZERO);
-        trackers.warnOfUnused(vrrp);
+        trackerReader.warnOfUnused(vrrp);
         HoconSection notify = vrrp.section("notify");
         Optional<Path> fifo = notify.scalar("fifo", "the absolute path of a FIFO", TrackerReader::path);
         notify.finish();
         return new VrrpConfig(
                 instances,
-                trackers.defined(),
+                trackerReader.defined(),
                 groups,
                 startupDelay,
                 fifo,
                 realTime,
-                priorities.nodes(),
+                priorityReader.nodes(),
                 vrrp.bool("scripts-may-force", false),
-                linkDelays(vrrp));
+                readLinkDelays(vrrp));
     }
 
-    private static Map<String, LinkDelay> linkDelays(HoconSection vrrp) {
+    private static Map<String, LinkDelay> readLinkDelays(HoconSection vrrp) {
         Map<String, LinkDelay> delays = new HashMap<>();
         for (HoconSection.Named named : vrrp.named("interfaces")) {
             HoconSection section = named.section();
@@ -116,18 +129,47 @@ final class InstanceReader {
         return Map.copyOf(delays);
     }
 
-    /** The addresses of all instances read so far. */
+    /** Returns the virtual addresses of all instances read so far. */
     Set<IpAddress> virtualAddresses() {
         return virtualAddresses;
     }
 
-    private InstanceConfig instance(String name, HoconSection section, int defaultVersion) {
-        String interfaceName = section.required("interface", NameRules.INTERFACE_FORM, NameRules::networkInterface)
-                .orElse("");
+    private InstanceConfig readInstance(String name, HoconSection section, int defaultVersion) {
+        // If a required key is missing or invalid, a placeholder lets the remaining keys be validated.
+        Optional<String> validInterface =
+                section.required("interface", NameRules.INTERFACE_FORM, NameRules::networkInterface);
+        String interfaceName = validInterface.orElse("");
         section.requirePresent("virtual-router-id", "a whole number 1..255");
-        int virtualRouterId = section.integer("virtual-router-id", 1, 255, 0);
-        int priority = priorities.read(section);
+        int virtualRouterId = section.integer("virtual-router-id", 1, MAX_ROUTER_ID, 0);
 
+        // Each step adds to the builder, and may depend on the settings of the steps before it.
+        InstanceSpec.Builder builder =
+                InstanceSpec.builder(name, interfaceName, virtualRouterId).priority(priorityReader.read(section));
+        readAddressesAndVersion(section, builder, interfaceName, defaultVersion);
+        readElectionSettings(section, builder);
+        readKernelSettings(section, builder);
+        readPacketSettings(section, builder);
+        InstanceSpec spec = builder.build();
+
+        TrackConfig track = trackerReader.track(section.section("track"));
+        priorityReader.checkFailover(section, track, spec.preempt());
+        NotifyConfig hooks = hookReader
+                .read(section.section("notify"))
+                .withPriorityChanges(section.bool("notify-priority-changes", false));
+        section.finish();
+
+        List<RouterUser> routerUsers = routers.computeIfAbsent(
+                new Router(interfaceName, virtualRouterId, spec.family()), _ -> new ArrayList<>());
+        if (validInterface.isPresent() && virtualRouterId > 0) {
+            checkRouterIdIsFree(section, spec, routerUsers);
+        }
+        builder.number(routerUsers.size());
+        routerUsers.add(new RouterUser(name, spec.transport()));
+        return new InstanceConfig(builder.build(), track, hooks);
+    }
+
+    private void readAddressesAndVersion(
+            HoconSection section, InstanceSpec.Builder builder, String interfaceName, int defaultVersion) {
         section.requirePresent("addresses", AddressReader.FORM);
         AddressReader reader = new AddressReader(report, interfaceName);
         List<Placed<VipAddress>> addresses = reader.addresses(section, "addresses");
@@ -135,12 +177,12 @@ final class InstanceReader {
         IpFamily family = addresses.isEmpty()
                 ? IpFamily.IPV4
                 : addresses.getFirst().value().address().family();
-        VrrpVersion version = version(section, defaultVersion, family);
+        VrrpVersion version = readVersion(section, defaultVersion, family);
         checkAddresses(section, addresses, family, version);
-        Set<VipAddress> seen = new HashSet<>();
+        Set<VipAddress> distinctAddresses = new HashSet<>();
         for (Placed<VipAddress> vip : addresses) {
-            if (seen.add(vip.value())) {
-                claim(vip, interfaceName, section);
+            if (distinctAddresses.add(vip.value())) {
+                claimAddress(vip, interfaceName, section);
             } else {
                 // Keep the duplicate: older keepalived versions compare the address count of an advert.
                 report.warn(
@@ -149,9 +191,15 @@ final class InstanceReader {
                         "is listed twice, so it is advertised twice, as in keepalived");
             }
         }
-        excluded.forEach(vip -> claim(vip, interfaceName, section));
+        excluded.forEach(vip -> claimAddress(vip, interfaceName, section));
+        builder.version(version)
+                .family(family)
+                .addresses(Placed.values(addresses))
+                .excludedAddresses(Placed.values(excluded));
+    }
 
-        Duration advertInterval = advertInterval(section, version);
+    private void readElectionSettings(HoconSection section, InstanceSpec.Builder builder) {
+        builder.advertInterval(readAdvertInterval(section, builder.build().version()));
         VrrpState initialState =
                 section.choice("initial-state", List.of(VrrpState.BACKUP, VrrpState.MASTER), VrrpState.BACKUP);
         boolean preempt = section.bool("preempt", true);
@@ -162,73 +210,63 @@ final class InstanceReader {
                     "with preempt = false an instance can't start as master, because that would preempt; it starts as backup");
             initialState = VrrpState.BACKUP;
         }
-        Duration preemptDelay =
-                section.duration("preempt-delay", Duration.ZERO, Duration.ofSeconds(1000), Duration.ZERO);
-        Duration vipLifetime =
-                vipLifetime(section, InstanceSpec.automaticVipLifetime(version, priority, advertInterval));
-        Routing routing = RoutingReader.read(section);
-        boolean promoteSecondaries = section.bool("promote-secondaries", true);
-        boolean followsInterface = section.bool("track-interface", true);
-        Transport transport = transports.read(section, family, virtual(addresses, excluded));
+        builder.initialState(initialState)
+                .preempt(preempt)
+                .preemptDelay(section.duration("preempt-delay", Duration.ZERO, MAX_PREEMPT_DELAY, Duration.ZERO));
+    }
+
+    private static void readKernelSettings(HoconSection section, InstanceSpec.Builder builder) {
+        InstanceSpec spec = builder.build();
+        Duration automaticLifetime =
+                InstanceSpec.automaticVipLifetime(spec.version(), spec.priority(), spec.advertInterval());
+        builder.vipLifetime(readVipLifetime(section, automaticLifetime))
+                .routing(RoutingReader.read(section))
+                .promoteSecondaries(section.bool("promote-secondaries", true))
+                .followsInterface(section.bool("track-interface", true));
+    }
+
+    private void readPacketSettings(HoconSection section, InstanceSpec.Builder builder) {
+        InstanceSpec spec = builder.build();
+        Transport transport = transportReader.read(section, spec.family(), collectAddresses(spec));
         ProtocolOptionsReader.ProtocolOptions protocol = protocolReader.read(section);
-        AuthenticationReader.AuthSettings auth =
-                authentication.read(section.secretSection("authentication"), version, advertInterval);
+        AuthenticationReader.AuthSettings auth = authenticationReader.read(
+                section.secretSection("authentication"), spec.version(), spec.advertInterval());
         if (protocol.checks().strict()) {
             protocolReader.checkStrict(
-                    section, Placed.values(addresses), priority, initialState, preemptDelay, auth.password());
+                    section,
+                    spec.addresses(),
+                    spec.priority(),
+                    spec.initialState(),
+                    spec.preemptDelay(),
+                    auth.password());
         }
-        Optional<VirtualMac> virtualMac = virtualMacs.read(section, name, family, virtualRouterId, transport);
-        AnnounceSpec announce = AnnounceReader.read(section.section("announce"));
-        TrackConfig track = trackers.track(section.section("track"));
-        priorities.checkFailover(section, track, preempt);
-        NotifyConfig hooks = hookReader
-                .read(section.section("notify"))
-                .withPriorityChanges(section.bool("notify-priority-changes", false));
-        section.finish();
-
-        List<RouterUser> routerUsers =
-                routers.computeIfAbsent(new Router(interfaceName, virtualRouterId, family), _ -> new ArrayList<>());
-        if (!interfaceName.isEmpty() && virtualRouterId > 0) {
-            routerUsers.stream()
-                    .filter(other -> other.transport().meets(transport))
-                    .findFirst()
-                    .ifPresent(other -> report.fault(
-                            FaultReason.DUPLICATE,
-                            section.path("virtual-router-id"),
-                            Integer.toString(virtualRouterId),
-                            "one that no other instance of this family has on " + interfaceName
-                                    + ", unless both have unicast peers and none in common; " + other.name()
-                                    + " has it"));
-        }
-        InstanceSpec.Builder spec = InstanceSpec.builder(name, interfaceName, virtualRouterId)
-                .number(routerUsers.size())
-                .version(version)
-                .family(family)
-                .priority(priority)
-                .advertInterval(advertInterval)
-                .initialState(initialState)
-                .preempt(preempt)
-                .preemptDelay(preemptDelay)
-                .addresses(Placed.values(addresses))
-                .excludedAddresses(Placed.values(excluded))
-                .transport(transport)
+        virtualMacReader
+                .read(section, spec.name(), spec.family(), spec.virtualRouterId(), transport)
+                .ifPresent(builder::virtualMac);
+        builder.transport(transport)
                 .rivals(protocol.rivals())
                 .receiveChecks(protocol.checks())
                 .downTimerAdverts(protocol.downTimerAdverts())
                 .v3ChecksumAsV2(protocol.v3ChecksumAsV2())
                 .authentication(auth.password())
                 .hmac(auth.hmac())
-                .routing(routing)
-                .promoteSecondaries(promoteSecondaries)
-                .followsInterface(followsInterface)
-                .vipLifetime(vipLifetime)
-                .announcements(announce);
-        virtualMac.ifPresent(spec::virtualMac);
-        routerUsers.add(new RouterUser(name, transport));
-        return new InstanceConfig(spec.build(), track, hooks);
+                .announcements(AnnounceReader.read(section.section("announce")));
     }
 
-    private VrrpVersion version(HoconSection section, int defaultVersion, IpFamily family) {
+    /** Reports a fault if an earlier instance with the same router identity would receive the same adverts. */
+    private void checkRouterIdIsFree(HoconSection section, InstanceSpec spec, List<RouterUser> earlierUsers) {
+        Optional<RouterUser> conflict = earlierUsers.stream()
+                .filter(other -> other.transport().meets(spec.transport()))
+                .findFirst();
+        conflict.ifPresent(other -> report.fault(
+                FaultReason.DUPLICATE,
+                section.path("virtual-router-id"),
+                Integer.toString(spec.virtualRouterId()),
+                "one that no other instance of this family has on " + spec.interfaceName()
+                        + ", unless both have unicast peers and none in common; " + other.name() + " has it"));
+    }
+
+    private VrrpVersion readVersion(HoconSection section, int defaultVersion, IpFamily family) {
         int fallback = family == IpFamily.IPV6 ? 3 : defaultVersion;
         int version = section.integer("version", 2, 3, fallback);
         if (version == 2 && family == IpFamily.IPV6) {
@@ -238,11 +276,10 @@ final class InstanceReader {
         return version == 2 ? VrrpVersion.V2 : VrrpVersion.V3;
     }
 
-    private static Set<IpAddress> virtual(List<Placed<VipAddress>> addresses, List<Placed<VipAddress>> excluded) {
-        Set<IpAddress> virtual = new HashSet<>();
-        addresses.forEach(vip -> virtual.add(vip.value().address()));
-        excluded.forEach(vip -> virtual.add(vip.value().address()));
-        return virtual;
+    private static Set<IpAddress> collectAddresses(InstanceSpec spec) {
+        return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
+                .map(VipAddress::address)
+                .collect(Collectors.toSet());
     }
 
     private void checkAddresses(
@@ -272,40 +309,41 @@ final class InstanceReader {
         }
     }
 
-    private void claim(Placed<VipAddress> vip, String interfaceName, HoconSection section) {
+    /** Registers the instance as the owner of an address, and reports a fault if the address already has an owner. */
+    private void claimAddress(Placed<VipAddress> vip, String interfaceName, HoconSection section) {
         IpAddress address = vip.value().address();
         virtualAddresses.add(address);
         String device = vip.value().options().device().orElse(interfaceName);
-        String other = claimed.putIfAbsent(new LinkAddress(device, address), section.path());
-        if (other != null) {
+        String owner = ownerByAddress.putIfAbsent(new LinkAddress(device, address), section.path());
+        if (owner != null) {
             report.fault(
                     FaultReason.DUPLICATE,
                     vip.path(),
                     vip.value().toString(),
-                    "each address once; " + (other.equals(section.path()) ? "this instance" : other)
+                    "each address once; " + (owner.equals(section.path()) ? "this instance" : owner)
                             + " has it already, so two hosts could hold it at once");
         }
     }
 
-    private static Duration advertInterval(HoconSection section, VrrpVersion version) {
+    private static Duration readAdvertInterval(HoconSection section, VrrpVersion version) {
         Duration second = Duration.ofSeconds(1);
-        Duration centisecond = Duration.ofMillis(10);
         return switch (version) {
             case V2 ->
                 section.duration(
                         "advert-interval",
-                        second,
-                        Duration.ofSeconds(255),
-                        second,
+                        V2_INTERVAL_UNIT,
+                        V2_MAX_INTERVAL,
+                        V2_INTERVAL_UNIT,
                         second,
                         " (version 2: whole seconds)");
             case V3 ->
                 section.duration(
-                        "advert-interval", centisecond, Duration.ofMillis(40_950), centisecond, second, " (version 3)");
+                        "advert-interval", V3_INTERVAL_UNIT, V3_MAX_INTERVAL, V3_INTERVAL_UNIT, second, " (version 3)");
         };
     }
 
-    private static Duration vipLifetime(HoconSection section, Duration automatic) {
+    /** Reads the time after which the kernel removes an address that the agent no longer renews; zero for never. */
+    private static Duration readVipLifetime(HoconSection section, Duration automatic) {
         return section.scalar("vip-lifetime", LIFETIME_FORM, text -> switch (text.toLowerCase(Locale.ROOT)) {
                     case "auto" -> automatic;
                     case "off", "false", "no" -> Duration.ZERO;

@@ -22,16 +22,20 @@ import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Converts a keepalived.conf into HOCON for {@link HoconLoader}, or reports why it can't. */
+/**
+ * The entry point for reading a keepalived.conf. It converts the file into Holdfast's HOCON, validates the
+ * result with {@link HoconLoader}, and maps all errors and warnings back to the lines and keywords of the
+ * original.
+ */
 public final class KeepalivedImporter {
 
     private KeepalivedImporter() {}
 
     /**
-     * A keepalived.conf in HOCON.
+     * The result of an import.
      *
-     * @param hocon a whole file, the same for the same input on every host; holds the passwords of the original
-     * @param warnings what was left out or is doubtful, each with its line of the original; no passwords
+     * @param hocon a complete Holdfast configuration; it contains the passwords of the original
+     * @param warnings the settings that were dropped or changed, each with its line in the original
      */
     public record Imported(String hocon, List<ConfigWarning> warnings) {
         public Imported {
@@ -48,39 +52,39 @@ public final class KeepalivedImporter {
     /**
      * Converts a keepalived.conf and checks that the result loads.
      *
-     * @param configId the name that {@code @id} lines are compared with
-     * @throws ConfigException with all faults, at their lines of the keepalived.conf
+     * @param configId the host name that selects keepalived's conditional {@code @name} lines
+     * @throws ConfigException with all errors, at their lines of the keepalived.conf
      */
     public static Imported importFile(Path file, String configId) throws ConfigException {
         Set<ConfigWarning> warnings = new LinkedHashSet<>();
         // The result may be for another host, so keep the scripts that this host can't run.
-        Imported imported = withScriptFindings(convert(file, configId, (program, user) -> {
+        Imported imported = validateWithScripts(convert(file, configId, (program, user) -> {
             ScriptPermissionCheck.whyCannotRun(program, user)
-                    .ifPresent(why -> warnings.add(keptScriptWarning(file, why)));
+                    .ifPresent(reason -> warnings.add(keptScriptWarning(file, reason)));
             return Optional.empty();
         }));
         warnings.addAll(imported.warnings());
         return new Imported(imported.hocon(), List.copyOf(warnings));
     }
 
-    private static ConfigWarning keptScriptWarning(Path file, String why) {
+    private static ConfigWarning keptScriptWarning(Path file, String reason) {
         return new ConfigWarning(
                 WarningReason.KEEPALIVED_MEANING,
                 Position.of(file.toString()),
                 "vrrp_script",
-                why.replaceAll("\\p{Cc}", "?")
+                reason.replaceAll("\\p{Cc}", "?")
                         + ". keepalived ignores this check here, but the converted file keeps it."
                         + " If it fails on all hosts, nobody holds the addresses that track it without a weight");
     }
 
     /** As {@link #importFile}, but drops the scripts that this host can't run, as keepalived does. */
     public static Imported importForThisHost(Path file) throws ConfigException {
-        return withScriptFindings(convert(file, defaultConfigId()));
+        return validateWithScripts(convert(file, defaultConfigId()));
     }
 
     /** Like {@link #importFile}, for a text that does not come from a file. It can't include files. */
     public static Imported importText(String name, String text) throws ConfigException {
-        return imported(ConversionResult.of(
+        return validate(ConversionResult.of(
                 name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
     }
 
@@ -111,23 +115,23 @@ public final class KeepalivedImporter {
         return convert(file, text, defaultConfigId(), ScriptPermissionCheck::whyCannotRun);
     }
 
-    /** The host's name up to the first dot. */
+    /** Returns keepalived's default configuration ID: the host name up to the first dot. */
     public static String defaultConfigId() {
         return HoconLoader.kernelHostName().replaceFirst("\\..*", "");
     }
 
-    private static Imported imported(ConversionResult conversion) throws ConfigException {
+    private static Imported validate(ConversionResult conversion) throws ConfigException {
         return new Imported(conversion.hocon(), loadForAnyHost(conversion).warnings());
     }
 
-    /** Also warns of what the scripts do, if they are on this host. */
-    private static Imported withScriptFindings(ConversionResult conversion) throws ConfigException {
+    /** Validates a conversion, and adds warnings about local scripts that would interfere with Holdfast. */
+    private static Imported validateWithScripts(ConversionResult conversion) throws ConfigException {
         LoadedConfig loaded = loadForAnyHost(conversion);
-        Stream<ConfigWarning> ofScripts = ConfigHostChecks.of(loaded, Host.ofThisHost()).stream()
+        Stream<ConfigWarning> scriptWarnings = ConfigHostChecks.of(loaded, Host.ofThisHost()).stream()
                 .filter(warning -> warning.isError() || warning.reason() == WarningReason.SCRIPT_NOT_RUN);
         return new Imported(
                 conversion.hocon(),
-                Stream.concat(loaded.warnings().stream(), ofScripts).toList());
+                Stream.concat(loaded.warnings().stream(), scriptWarnings).toList());
     }
 
     private static LoadedConfig loadForAnyHost(ConversionResult conversion) throws ConfigException {
@@ -148,22 +152,22 @@ public final class KeepalivedImporter {
             loaded = loader.load(conversion.file(), conversion.hocon());
         } catch (ConfigException e) {
             throw new ConfigException(
-                    sorted(translated(conversion, e.faults())), allWarnings(conversion, e.warnings()));
+                    sortDistinct(mergeFaults(conversion, e.faults())), mergeWarnings(conversion, e.warnings()));
         }
         if (!conversion.faults().isEmpty()) {
-            throw new ConfigException(sorted(conversion.faults()), allWarnings(conversion, loaded.warnings()));
+            throw new ConfigException(sortDistinct(conversion.faults()), mergeWarnings(conversion, loaded.warnings()));
         }
-        Map<String, Position> places = new HashMap<>();
-        loaded.positions().byKey().keySet().forEach(key -> places.put(key, conversion.position(key)));
+        Map<String, Position> positions = new HashMap<>();
+        loaded.positions().byKey().keySet().forEach(key -> positions.put(key, conversion.position(key)));
         return new LoadedConfig(
                 loaded.config(),
-                allWarnings(conversion, loaded.warnings()),
-                new KeyPositions(conversion.file(), places, conversion::label));
+                mergeWarnings(conversion, loaded.warnings()),
+                new KeyPositions(conversion.file(), positions, conversion::label));
     }
 
-    private static List<ConfigWarning> allWarnings(ConversionResult conversion, List<ConfigWarning> ofLoader) {
+    private static List<ConfigWarning> mergeWarnings(ConversionResult conversion, List<ConfigWarning> loaderWarnings) {
         List<ConfigWarning> warnings = new ArrayList<>(conversion.warnings());
-        for (ConfigWarning warning : ofLoader) {
+        for (ConfigWarning warning : loaderWarnings) {
             warnings.add(new ConfigWarning(
                     warning.reason(),
                     conversion.position(warning.key()),
@@ -178,13 +182,14 @@ public final class KeepalivedImporter {
         return warnings;
     }
 
-    private static List<ConfigFault> translated(ConversionResult conversion, List<ConfigFault> ofLoader) {
+    private static List<ConfigFault> mergeFaults(ConversionResult conversion, List<ConfigFault> loaderFaults) {
         List<ConfigFault> faults = new ArrayList<>(conversion.faults());
-        Set<String> named = conversion.faults().stream().map(ConfigFault::key).collect(Collectors.toSet());
-        for (ConfigFault fault : ofLoader) {
+        Set<String> reportedKeys =
+                conversion.faults().stream().map(ConfigFault::key).collect(Collectors.toSet());
+        for (ConfigFault fault : loaderFaults) {
             String label = conversion.label(fault.key());
             // The loader also reports a value that failed to convert. Report it only once.
-            if (!named.contains(label)) {
+            if (!reportedKeys.contains(label)) {
                 faults.add(new ConfigFault(
                         fault.reason(), conversion.position(fault.key()), label, fault.value(), fault.accepted()));
             }
@@ -192,8 +197,8 @@ public final class KeepalivedImporter {
         return faults;
     }
 
-    private static List<ConfigFault> sorted(List<ConfigFault> faults) {
-        // A line of global_defs is checked once for each instance.
+    private static List<ConfigFault> sortDistinct(List<ConfigFault> faults) {
+        // A line of global_defs is validated once for each instance, which produces duplicates.
         return faults.stream()
                 .distinct()
                 .sorted(Comparator.comparing(ConfigFault::position))

@@ -8,14 +8,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where each key of a loaded configuration was written.
+ * Maps the keys of a loaded configuration to their files and lines, so that later checks can cite the source.
  *
- * @param file the file's name, for keys that were not written
- * @param byKey the place of each written key, by its full name such as {@code holdfast.vrrp.instances.VI_1.interface}
- * @param called maps a full key to its name in that file
+ * @param file the name of the main file, which is cited for keys that the user did not write
+ * @param byKey the position of each written key, by its full name such as
+ *     {@code holdfast.vrrp.instances.VI_1.interface}
+ * @param called maps a full key to the name to show in messages; for a keepalived.conf, that is its keyword
  */
 public record KeyPositions(String file, Map<String, Position> byKey, UnaryOperator<String> called) {
-    private static final Pattern LINES = Pattern.compile(": \\d+(-\\d+)?$");
+    private static final Pattern LINE_NUMBER_SUFFIX = Pattern.compile(": \\d+(-\\d+)?$");
     private static final String MERGED_ORIGIN_PREFIX = "merge of ";
 
     public KeyPositions {
@@ -28,29 +29,27 @@ public record KeyPositions(String file, Map<String, Position> byKey, UnaryOperat
     }
 
     static Position of(String file, Map<String, Position> byKey, String key) {
-        for (String outer = key;
-                ;
-                outer = outer.substring(0, Math.max(outer.lastIndexOf('.'), outer.lastIndexOf('[')))) {
-            Position position = byKey.get(outer);
-            if (position != null) {
-                return position;
-            }
-            if (outer.lastIndexOf('.') < 0 && outer.lastIndexOf('[') < 0) {
+        String current = key;
+        while (!byKey.containsKey(current)) {
+            int parentEnd = Math.max(current.lastIndexOf('.'), current.lastIndexOf('['));
+            if (parentEnd < 0) {
                 return Position.of(file);
             }
+            current = current.substring(0, parentEnd);
         }
+        return byKey.get(current);
     }
 
     /**
-     * The file and line of an origin from the HOCON parser.
+     * Converts an origin of typesafe-config into a position.
      *
-     * @param main the name of the main file, used if the origin has no file or several
+     * @param mainFile the name of the main file, which is used if the origin has no line or spans several files
      */
-    static Position ofOrigin(String main, @Nullable ConfigOrigin origin) {
+    static Position ofOrigin(String mainFile, @Nullable ConfigOrigin origin) {
         if (origin == null || origin.lineNumber() < 1 || origin.description().startsWith(MERGED_ORIGIN_PREFIX)) {
-            return Position.of(main);
+            return Position.of(mainFile);
         }
-        String file = LINES.matcher(origin.description()).replaceFirst("");
+        String file = LINE_NUMBER_SUFFIX.matcher(origin.description()).replaceFirst("");
         return new Position(file, origin.lineNumber());
     }
 }

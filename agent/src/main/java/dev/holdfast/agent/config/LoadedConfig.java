@@ -6,18 +6,19 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A configuration that can be used.
+ * The result of loading a valid configuration file.
  *
  * @param config the settings
- * @param warnings in file order; for a keepalived.conf, the most important first
- * @param positions where its keys were written
+ * @param warnings the problems that do not prevent its use, in file order; for a keepalived.conf, the most
+ *     important come first
+ * @param positions the file and line of each key
  */
 public record LoadedConfig(HoldfastConfig config, List<ConfigWarning> warnings, KeyPositions positions) {
     public LoadedConfig {
         warnings = List.copyOf(warnings);
     }
 
-    /** Returns the warnings about the file, and then those about what this host lacks. */
+    /** Returns {@link #warnings()}, followed by the results of {@link ConfigHostChecks} for the local host. */
     public List<ConfigWarning> warningsOnThisHost() {
         return Stream.concat(warnings.stream(), ConfigHostChecks.of(this, Host.ofThisHost()).stream())
                 .toList();

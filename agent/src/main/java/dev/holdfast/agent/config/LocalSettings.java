@@ -6,11 +6,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a host's file says about the settings that the cluster shares.
+ * The parts of a host's configuration file that determine how it is combined with the cluster-wide settings,
+ * which operators change with {@code holdfast set}.
  *
- * @param overridden the settings that the file has a value for, which wins on this host
- * @param alertFormat the format, if the file names one; it also applies to the cluster's URL
- * @param initialAlertUrl the cluster's URL until one is set
+ * @param overridden the settings that the file sets itself; their cluster-wide values are ignored on this host
+ * @param alertFormat the webhook format, if the file sets one; it also applies to the cluster-wide URL
+ * @param initialAlertUrl the webhook URL to use until a cluster-wide URL is set
  */
 public record LocalSettings(
         Set<SettingKey> overridden, Optional<AlertsConfig.Format> alertFormat, Optional<URI> initialAlertUrl) {

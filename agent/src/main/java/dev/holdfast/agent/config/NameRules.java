@@ -5,12 +5,15 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.regex.Pattern;
 
-/** Validates names and host addresses. */
+/**
+ * Validation of names and IP addresses that several configuration readers share. The methods that take only text
+ * throw {@link IllegalArgumentException} for invalid input, which {@link HoconSection} turns into a fault.
+ */
 final class NameRules {
-    /** The accepted form of an interface name, for messages. */
+    /** Describes a valid interface name in error messages. */
     static final String INTERFACE_FORM = "the name of a network interface, 1..15 characters without spaces and /";
 
-    /** The accepted form of a user name, for messages. */
+    /** Describes a valid user name in error messages. */
     static final String USER_FORM = "the name of a user, or \"USER:GROUP\"";
 
     private static final String NAME_FORM = "a name of 1..64 characters without spaces, quotes, \\, { and }";
@@ -18,6 +21,7 @@ final class NameRules {
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cc}\"'\\\\{}]{1,64}");
     private static final Pattern INTERFACE = Pattern.compile("[^\\s\\p{Cc}/\"'\\\\{}]{1,15}");
     private static final Pattern USER = Pattern.compile("\\w[\\w.@-]{0,255}\\$?(:\\w[\\w.@-]{0,255})?");
+    private static final int LOOPBACK_FIRST_OCTET = 127;
     private static final IpAddress BROADCAST = IpAddress.parse("255.255.255.255");
 
     private NameRules() {}
@@ -43,15 +47,20 @@ final class NameRules {
         return text;
     }
 
-    /** Whether the address can belong to one host: not multicast, broadcast, unspecified or loopback. */
+    /** Returns whether the address can identify a host: it is not multicast, broadcast, unspecified or loopback. */
     static boolean isHostAddress(IpAddress address) {
-        boolean special = address.family() == IpFamily.IPV4
-                ? address.low() >>> 24 == 0 || address.low() >>> 24 == 127 || address.equals(BROADCAST)
-                : address.high() == 0 && address.low() <= 1 && address.low() >= 0;
-        return !special && !address.isMulticast();
+        if (address.isMulticast()) {
+            return false;
+        }
+        if (address.family() == IpFamily.IPV4) {
+            long firstOctet = address.low() >>> 24;
+            return firstOctet != 0 && firstOctet != LOOPBACK_FIRST_OCTET && !address.equals(BROADCAST);
+        }
+        boolean isUnspecifiedOrLoopback = address.high() == 0 && (address.low() == 0 || address.low() == 1);
+        return !isUnspecifiedOrLoopback;
     }
 
-    /** Parses an address that can belong to one host; {@code accepted} is the message for any other. */
+    /** Parses a {@linkplain #isHostAddress host address}; {@code accepted} describes a valid value in the error. */
     static IpAddress hostAddress(String text, String accepted) {
         IpAddress address = IpAddress.parse(text);
         if (!isHostAddress(address)) {

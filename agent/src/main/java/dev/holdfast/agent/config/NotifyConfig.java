@@ -11,16 +11,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The hooks of an instance. On a transition those of the new state start first, then those for any state.
+ * The hooks of a VRRP instance or sync group: commands that run when its state changes, like keepalived's notify
+ * scripts. The hooks of the new state start first, followed by the {@code any} hooks.
  *
- * @param any started on every transition
- * @param master started on becoming MASTER
- * @param backup started on becoming BACKUP
- * @param fault started on entering FAULT
- * @param stop started when the instance is stopped
- * @param longestWait how long after its transition a hook waits for the previous hook, 0..1 h; then both run
- * @param priorityChanges whether the FIFO also reports changes of the effective priority
- * @param rivalGone started on a MASTER after another MASTER has given way
+ * @param any the hooks for every transition
+ * @param master the hooks for entering MASTER
+ * @param backup the hooks for entering BACKUP
+ * @param fault the hooks for entering FAULT
+ * @param stop the hooks for stopping the instance
+ * @param longestWait how long after its transition a hook waits for the previous hook before both run
+ *     concurrently
+ * @param priorityChanges whether changes of the effective priority are also written to {@link VrrpConfig#fifo()}
+ * @param rivalGone the hooks that run on a MASTER after a second MASTER has stepped down
  */
 public record NotifyConfig(
         List<Hook> any,
@@ -31,10 +33,10 @@ public record NotifyConfig(
         Duration longestWait,
         boolean priorityChanges,
         List<Hook> rivalGone) {
-    /** Long enough for a hook that starts or stops a service, and short enough for an urgent next hook. */
+    /** The default of {@link #longestWait()}, which lets a typical hook start or stop a service. */
     public static final Duration DEFAULT_WAIT = Duration.ofSeconds(2);
 
-    /** Starts nothing. */
+    /** The configuration without any hooks. */
     public static final NotifyConfig NONE =
             new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of(), DEFAULT_WAIT, false, List.of());
 
@@ -52,23 +54,27 @@ public record NotifyConfig(
         return new NotifyConfig(any, master, backup, fault, stop, longestWait, enabled, rivalGone);
     }
 
+    /** Returns the hooks of all events. */
     public Stream<Hook> all() {
         return Stream.of(any, master, backup, fault, stop, rivalGone).flatMap(List::stream);
     }
 
     /**
-     * A program that transitions start, or a directory of such programs.
+     * One hook: a program, or a directory of programs.
      *
-     * @param command what is run; a hook for any state gets the event's arguments as well
-     * @param user who runs it; empty: the agent's own user
-     * @param timeout when it is killed with its children, 1 s..1 d; empty: never
-     * @param writers who may have write access to it if it runs as root
+     * @param command the command line; an {@code any} hook also gets arguments that describe the transition
+     * @param user the user to run as; empty for the agent's own user
+     * @param timeout the time after which the hook and its children are killed; empty for no limit
+     * @param writers who may have write access to the program if it runs as root
      */
     public record Hook(Command command, Optional<String> user, Optional<Duration> timeout, ScriptWritePolicy writers) {
         private static final Pattern IGNORED_FILE =
                 Pattern.compile("^\\.|~$|\\.(?:bak|dpkg-\\w+|rpm(?:new|orig|save)|swp)$");
 
-        /** Returns the programs of a directory sorted by name, without hidden files and backups of editors or package managers. */
+        /**
+         * Returns the executables of a directory sorted by name, without hidden files and without the backup files of
+         * editors and package managers.
+         */
         public static List<Path> programsIn(Path directory) throws IOException {
             try (Stream<Path> files = Files.list(directory)) {
                 return files.filter(Files::isRegularFile)

@@ -12,13 +12,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads {@code peers}. Messages never show a secret. */
+/**
+ * Reads the {@code holdfast.peers} section, which configures the TLS channel between the agents, for
+ * {@link HoconLoader}. Error messages never include a secret.
+ */
 final class PeersReader {
-    private static final String AGENT_FORM =
+    private static final String SEEDS_FORM =
             "a list of members' own addresses, each ADDRESS or ADDRESS:PORT with a literal"
                     + " address, and none a virtual address";
-    private static final String OTHERS_FORM = "a list of { file = PATH } or { credential = NAME }, 3 at most";
+    private static final String OTHER_SECRETS_FORM = "a list of { file = PATH } or { credential = NAME }, 3 at most";
     private static final int MAX_OTHER_SECRETS = 3;
+
+    /** Replaces an unreadable secret when a configuration is only validated. */
+    private static final String PLACEHOLDER_SECRET = "hex:" + "00".repeat(ClusterSecret.MIN_LENGTH);
 
     private final ConfigReport report;
     private final SecretFileReader secretFiles;
@@ -28,40 +34,21 @@ final class PeersReader {
         this.secretFiles = secretFiles;
     }
 
-    PeersConfig read(HoconSection peers, Set<IpAddress> virtual) {
+    /** Reads the section. The virtual addresses move between hosts, so they are rejected as seeds. */
+    PeersConfig read(HoconSection peers, Set<IpAddress> virtualAddresses) {
         InetSocketAddress listen = peers.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
                 .orElseGet(() -> SocketAddresses.listen("0.0.0.0:" + PeersConfig.PORT));
-        List<ClusterSecret> secrets = new ArrayList<>();
-        boolean hasSecret = peers.has("secret");
-        HoconSection first = peers.secretSection("secret");
-        if (hasSecret) {
-            secret(first).ifPresent(secrets::add);
-        }
-        List<HoconSection.Placed<ClusterSecret>> others = peers.secretList("other-secrets", OTHERS_FORM, this::secret);
-        if (!hasSecret && peers.has("other-secrets")) {
-            report.fault(
-                    FaultReason.MISSING,
-                    peers.path("secret"),
-                    "",
-                    "secret { file = PATH }, which this agent uses to authenticate itself");
-        }
-        if (others.size() > MAX_OTHER_SECRETS) {
-            report.fault(
-                    FaultReason.OUT_OF_RANGE, peers.path("other-secrets"), others.size() + " secrets", OTHERS_FORM);
-        }
-        for (HoconSection.Placed<ClusterSecret> other : others) {
-            if (!secrets.contains(other.value())) {
-                secrets.add(other.value());
-            }
-        }
-        List<InetSocketAddress> seeds = seeds(peers, listen.getPort(), virtual);
-        HoldfastConfig.SignAdverts sign = peers.choice(
+        List<ClusterSecret> secrets = readSecrets(peers);
+        List<InetSocketAddress> seeds = readSeeds(peers, listen.getPort(), virtualAddresses);
+        HoldfastConfig.SignAdverts signAdverts = peers.choice(
                 "sign-adverts", List.of(HoldfastConfig.SignAdverts.values()), HoldfastConfig.SignAdverts.AUTO);
-        if (!hasSecret && sign == HoldfastConfig.SignAdverts.ALWAYS) {
+        if (!peers.has("secret") && signAdverts == HoldfastConfig.SignAdverts.ALWAYS) {
             report.fault(
                     FaultReason.MISSING, peers.path("secret"), "", "secret { file = PATH }, to sign the adverts with");
         }
-        if (secrets.stream().map(ClusterSecret::advertKeyId).distinct().count() < secrets.size()) {
+        long distinctKeyIds =
+                secrets.stream().map(ClusterSecret::advertKeyId).distinct().count();
+        if (distinctKeyIds < secrets.size()) {
             report.fault(
                     FaultReason.CONFLICT,
                     peers.path("other-secrets"),
@@ -69,52 +56,83 @@ final class PeersReader {
                     "another new token: by chance, two of these give the adverts' keys the same id");
         }
         peers.finish();
-        return new PeersConfig(listen, secrets, seeds, sign);
+        return new PeersConfig(listen, secrets, seeds, signAdverts);
     }
 
-    private List<InetSocketAddress> seeds(HoconSection peers, int port, Set<IpAddress> virtual) {
-        List<InetSocketAddress> agents = new ArrayList<>();
-        Set<InetSocketAddress> seen = new HashSet<>();
-        for (HoconSection.Placed<InetSocketAddress> placed :
-                peers.list("seeds", AGENT_FORM, text -> agent(text, port))) {
-            InetSocketAddress agent = placed.value();
-            if (virtual.contains(IpAddress.of(agent.getAddress().getAddress()))) {
-                report.fault(
-                        FaultReason.CONFLICT, placed.path(), agent.getAddress().getHostAddress(), AGENT_FORM);
-            } else if (!seen.add(agent)) {
-                report.fault(
-                        FaultReason.DUPLICATE, placed.path(), agent.getAddress().getHostAddress(), "each agent once");
-            } else {
-                agents.add(agent);
+    /** Returns this agent's own secret, followed by the other secrets that it accepts during a rotation. */
+    private List<ClusterSecret> readSecrets(HoconSection peers) {
+        List<ClusterSecret> secrets = new ArrayList<>();
+        boolean hasSecret = peers.has("secret");
+        HoconSection ownSecret = peers.secretSection("secret");
+        if (hasSecret) {
+            readSecret(ownSecret).ifPresent(secrets::add);
+        }
+        List<HoconSection.Placed<ClusterSecret>> otherSecrets =
+                peers.secretList("other-secrets", OTHER_SECRETS_FORM, this::readSecret);
+        if (!hasSecret && peers.has("other-secrets")) {
+            report.fault(
+                    FaultReason.MISSING,
+                    peers.path("secret"),
+                    "",
+                    "secret { file = PATH }, which this agent uses to authenticate itself");
+        }
+        if (otherSecrets.size() > MAX_OTHER_SECRETS) {
+            report.fault(
+                    FaultReason.OUT_OF_RANGE,
+                    peers.path("other-secrets"),
+                    otherSecrets.size() + " secrets",
+                    OTHER_SECRETS_FORM);
+        }
+        for (HoconSection.Placed<ClusterSecret> other : otherSecrets) {
+            if (!secrets.contains(other.value())) {
+                secrets.add(other.value());
             }
         }
-        return agents;
+        return secrets;
     }
 
-    private static InetSocketAddress agent(String text, int port) {
-        InetSocketAddress agent = SocketAddresses.peer(text, port);
-        if (!NameRules.isHostAddress(IpAddress.of(agent.getAddress().getAddress()))) {
-            throw new HoconSection.OutOfRangeException(AGENT_FORM);
+    /** Reads the seeds: the agents from which this agent fetches the member list. */
+    private List<InetSocketAddress> readSeeds(HoconSection peers, int defaultPort, Set<IpAddress> virtualAddresses) {
+        List<InetSocketAddress> seeds = new ArrayList<>();
+        Set<InetSocketAddress> distinctSeeds = new HashSet<>();
+        for (HoconSection.Placed<InetSocketAddress> item :
+                peers.list("seeds", SEEDS_FORM, text -> parseSeed(text, defaultPort))) {
+            InetSocketAddress seed = item.value();
+            if (virtualAddresses.contains(IpAddress.of(seed.getAddress().getAddress()))) {
+                report.fault(
+                        FaultReason.CONFLICT, item.path(), seed.getAddress().getHostAddress(), SEEDS_FORM);
+            } else if (!distinctSeeds.add(seed)) {
+                report.fault(
+                        FaultReason.DUPLICATE, item.path(), seed.getAddress().getHostAddress(), "each agent once");
+            } else {
+                seeds.add(seed);
+            }
         }
-        return agent;
+        return seeds;
     }
 
-    private Optional<ClusterSecret> secret(HoconSection section) {
-        return secretFiles.locate(section).flatMap(this::secretAt);
+    private static InetSocketAddress parseSeed(String text, int defaultPort) {
+        InetSocketAddress seed = SocketAddresses.peer(text, defaultPort);
+        if (!NameRules.isHostAddress(IpAddress.of(seed.getAddress().getAddress()))) {
+            throw new HoconSection.OutOfRangeException(SEEDS_FORM);
+        }
+        return seed;
     }
 
-    private Optional<ClusterSecret> secretAt(SecretFileReader.Location at) {
-        if (at.isFile() && !at.name().startsWith("/")) {
+    private Optional<ClusterSecret> readSecret(HoconSection section) {
+        return secretFiles.locate(section).flatMap(this::loadSecret);
+    }
+
+    private Optional<ClusterSecret> loadSecret(SecretFileReader.Location location) {
+        if (location.isFile() && !location.name().startsWith("/")) {
             // Hide the value: it may be the secret itself.
-            report.fault(FaultReason.UNREADABLE, at.key(), ConfigFault.HIDDEN, SecretFileReader.FILE_FORM);
+            report.fault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, SecretFileReader.FILE_FORM);
             return Optional.empty();
         }
         try {
-            return secretFiles
-                    .text(at, Optional.of("hex:" + "00".repeat(ClusterSecret.MIN_LENGTH)))
-                    .map(ClusterSecret::parse);
+            return secretFiles.text(location, PLACEHOLDER_SECRET).map(ClusterSecret::parse);
         } catch (IllegalArgumentException e) {
-            report.fault(FaultReason.OUT_OF_RANGE, at.key(), "", ClusterSecret.ACCEPTED);
+            report.fault(FaultReason.OUT_OF_RANGE, location.key(), "", ClusterSecret.ACCEPTED);
             return Optional.empty();
         }
     }

@@ -6,12 +6,17 @@ import dev.holdfast.vrrp.policy.PriorityRange;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads an instance's priority: one for this host, or one for each node, so that all nodes can have the same file. */
+/**
+ * Reads this host's VRRP priority for each instance. The healthy host with the highest priority becomes MASTER.
+ * An instance has a single {@code priority}, or a {@code priorities} map by host name, which lets all hosts
+ * share one file.
+ */
 final class PriorityReader {
     private static final int MIN_PRIORITY = 1;
     private static final int MAX_PRIORITY = 255;
@@ -20,23 +25,24 @@ final class PriorityReader {
     private final ConfigReport report;
     private final String node;
 
-    private final Map<String, Map<String, Integer>> byInstance = new HashMap<>();
+    /** The {@code priorities} map of each instance read so far, by the instance's full key. */
+    private final Map<String, Map<String, Integer>> prioritiesByInstance = new HashMap<>();
 
-    /** @param node this node's name */
+    /** Creates a reader for the host named {@code node}. */
     PriorityReader(ConfigReport report, String node) {
         this.report = report;
         this.node = node;
     }
 
-    /** {@return this node's priority, 1..255} */
+    /** Returns this host's priority, 1..255. */
     int read(HoconSection instance) {
         int defaultPriority = instance.integer("priority", MIN_PRIORITY, MAX_PRIORITY, DEFAULT);
-        HoconSection all = instance.section("priorities");
+        HoconSection priorities = instance.section("priorities");
         Map<String, Integer> byNode = new TreeMap<>();
-        for (String name : all.keys()) {
-            byNode.put(name, all.integer(name, MIN_PRIORITY, MAX_PRIORITY, defaultPriority));
+        for (String name : priorities.keys()) {
+            byNode.put(name, priorities.integer(name, MIN_PRIORITY, MAX_PRIORITY, defaultPriority));
         }
-        byInstance.put(instance.path(), byNode);
+        prioritiesByInstance.put(instance.path(), byNode);
         if (byNode.isEmpty()) {
             return defaultPriority;
         }
@@ -56,11 +62,15 @@ final class PriorityReader {
         return byNode.getOrDefault(node, defaultPriority);
     }
 
-    /** Warns if the weights are too small to ever move the addresses. Call it after {@link #read}. */
+    /**
+     * Warns if the tracker weights are too small for a failed check to drop the highest priority below the second
+     * highest. Call this method after {@link #read}.
+     */
     void checkFailover(HoconSection instance, TrackConfig track, boolean preempt) {
-        List<Map.Entry<String, Integer>> ranked = byInstance.getOrDefault(instance.path(), Map.of()).entrySet().stream()
-                .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
-                .toList();
+        List<Map.Entry<String, Integer>> ranked =
+                prioritiesByInstance.getOrDefault(instance.path(), Map.of()).entrySet().stream()
+                        .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
+                        .toList();
         if (ranked.size() < 2) {
             return;
         }
@@ -70,21 +80,21 @@ final class PriorityReader {
                 .flatMap(kind -> track.of(kind).stream())
                 .map(TrackerReference::weight)
                 .toList();
-        new PriorityRange(ranked.get(0).getValue(), weights)
-                .neverFallsBelow(
-                        ranked.get(0).getKey(),
-                        new PriorityRange(ranked.get(1).getValue(), weights),
-                        ranked.get(1).getKey(),
-                        preempt)
-                .ifPresent(why -> report.warn(
-                        WarningReason.WEIGHT_TOO_SMALL,
-                        instance.path("priorities"),
-                        "a failed check can never move the address: " + why));
+        Map.Entry<String, Integer> highest = ranked.get(0);
+        Map.Entry<String, Integer> second = ranked.get(1);
+        PriorityRange highestRange = new PriorityRange(highest.getValue(), weights);
+        PriorityRange secondRange = new PriorityRange(second.getValue(), weights);
+        Optional<String> explanation =
+                highestRange.neverFallsBelow(highest.getKey(), secondRange, second.getKey(), preempt);
+        explanation.ifPresent(text -> report.warn(
+                WarningReason.WEIGHT_TOO_SMALL,
+                instance.path("priorities"),
+                "a failed check can never move the address: " + text));
     }
 
-    /** {@return the nodes that {@code priorities} has named in any instance} */
+    /** Returns the host names in the {@code priorities} maps of all instances. */
     Set<String> nodes() {
-        return byInstance.values().stream()
+        return prioritiesByInstance.values().stream()
                 .flatMap(byNode -> byNode.keySet().stream())
                 .collect(Collectors.toSet());
     }

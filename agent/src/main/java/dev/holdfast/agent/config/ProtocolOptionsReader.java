@@ -10,19 +10,23 @@ import dev.holdfast.vrrp.wire.Authentication;
 import java.time.Duration;
 import java.util.List;
 
-/** Reads the protocol options: which adverts an instance answers, what it checks, and strict mode. */
+/**
+ * Reads the rarely used VRRP protocol options of an instance for {@link InstanceReader}. Most of them mirror
+ * keepalived options about adverts (VRRP's heartbeat packets). Strict mode rejects settings that deviate from
+ * the RFCs.
+ */
 final class ProtocolOptionsReader {
-    private static final String STRICT = ", because strict is on";
+    private static final String STRICT_MODE_SUFFIX = ", because strict is on";
 
     private final ConfigReport report;
 
     /**
      * The protocol options of an instance.
      *
-     * @param rivals how it answers other MASTERs
-     * @param checks how it checks received adverts
-     * @param downTimerAdverts how many adverts it may miss
-     * @param v3ChecksumAsV2 whether the checksum of its adverts omits the pseudo-header
+     * @param rivals how a MASTER responds to the adverts of another MASTER
+     * @param checks how received adverts are validated
+     * @param downTimerAdverts the number of missed adverts after which a BACKUP takes over
+     * @param v3ChecksumAsV2 whether the checksum of sent adverts omits the IP pseudo-header
      */
     record ProtocolOptions(RivalPolicy rivals, ReceiveChecks checks, int downTimerAdverts, boolean v3ChecksumAsV2) {}
 
@@ -30,20 +34,19 @@ final class ProtocolOptionsReader {
         this.report = report;
     }
 
-    /** Reads the options of one instance. */
     ProtocolOptions read(HoconSection section) {
         boolean strict = section.bool("strict", false);
-        boolean skip = section.bool("skip-check-adv-addr", false);
-        boolean noAdvert = section.bool("lower-prio-no-advert", RivalPolicy.USUAL.lowerPriorityNoAdvert());
-        // The RFCs send no advert on hearing a higher priority, so strict mode forbids this option.
-        boolean sendAdvert =
+        boolean skipAddressCheck = section.bool("skip-check-adv-addr", false);
+        boolean lowerPriorityNoAdvert = section.bool("lower-prio-no-advert", RivalPolicy.USUAL.lowerPriorityNoAdvert());
+        // In the RFCs, a MASTER that receives a higher priority sends no final advert, so strict mode forbids one.
+        boolean higherPrioritySendAdvert =
                 section.bool("higher-prio-send-advert", RivalPolicy.USUAL.higherPrioritySendAdvert() && !strict);
-        if (strict && sendAdvert) {
-            fault(section, "higher-prio-send-advert", "true", "false");
+        if (strict && higherPrioritySendAdvert) {
+            reportStrictViolation(section, "higher-prio-send-advert", "true", "false");
         }
         return new ProtocolOptions(
-                new RivalPolicy(noAdvert, sendAdvert),
-                new ReceiveChecks(strict, skip),
+                new RivalPolicy(lowerPriorityNoAdvert, higherPrioritySendAdvert),
+                new ReceiveChecks(strict, skipAddressCheck),
                 section.integer(
                         "down-timer-adverts",
                         1,
@@ -61,20 +64,20 @@ final class ProtocolOptionsReader {
             Duration preemptDelay,
             Authentication authentication) {
         if (addresses.isEmpty()) {
-            fault(section, "addresses", "[]", "at least one address");
+            reportStrictViolation(section, "addresses", "[]", "at least one address");
         }
         if (initialState == VrrpState.MASTER && priority != RouterSettings.OWNER_PRIORITY) {
-            fault(section, "initial-state", "master", "backup, or priority = 255");
+            reportStrictViolation(section, "initial-state", "master", "backup, or priority = 255");
         }
         if (!preemptDelay.isZero()) {
-            fault(section, "preempt-delay", "", "0s");
+            reportStrictViolation(section, "preempt-delay", "", "0s");
         }
         if (authentication instanceof Authentication.Pass) {
-            fault(section, "authentication", "{...}", "no password");
+            reportStrictViolation(section, "authentication", "{...}", "no password");
         }
     }
 
-    private void fault(HoconSection section, String key, String value, String accepted) {
-        report.fault(FaultReason.CONFLICT, section.path(key), value, accepted + STRICT);
+    private void reportStrictViolation(HoconSection section, String key, String value, String accepted) {
+        report.fault(FaultReason.CONFLICT, section.path(key), value, accepted + STRICT_MODE_SUFFIX);
     }
 }

@@ -4,13 +4,12 @@ import dev.holdfast.config.report.ConfigWarning;
 import java.util.List;
 
 /**
- * How a reload ended.
+ * The outcome of a configuration reload, which the daemon returns to {@code holdfast reload}.
  *
- * @param faults why nothing was changed; empty if the file is in use now
- * @param warnings about the file
+ * @param faults the error messages if the file was rejected and nothing changed; empty if it was applied
+ * @param warnings the problems in the file that do not prevent its use
  */
 public record ReloadResult(List<String> faults, List<ConfigWarning> warnings) {
-    /** Copies the lists. */
     public ReloadResult {
         faults = List.copyOf(faults);
         warnings = List.copyOf(warnings);

@@ -14,14 +14,18 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Finds the lines of a script that do harm under Holdfast. Results name places and programs and never quote a line,
- * because it may hold a password.
+ * Searches a user's hook or check script for commands that conflict with Holdfast. Scripts from a keepalived
+ * setup often run {@code docker swarm init --force-new-cluster} (a "force"), which can destroy a healthy Swarm,
+ * or they control the keepalived process, which no longer runs.
+ *
+ * <p>The search is a heuristic over the output of {@link ScriptReader}. Results contain locations and program
+ * names but never a source line, because that may contain a password.
  */
 public final class ScriptReview {
-    /** As the command line, the API and the SDKs write it. */
+    /** Matches the force option as spelled in Docker's CLI, API and SDKs, unless it is set to false. */
     private static final Pattern FORCE = Pattern.compile("(?i)force[-_]?new[-_]?cluster(?![\\w.-]|\\W*+(false|0)\\b)");
 
-    /** A quoted text that could be run as a force, unlike a sentence that mentions one. */
+    /** Matches a string that would force if it were executed, as opposed to prose that mentions the option. */
     private static final Pattern FORCE_COMMAND = Pattern.compile("""
             (^|[;|&(]) \\s*+ ((then|else|do|[A-Z_]++=\\S*+) \\s++){0,8}          # the start of a command
             ( (\\S*/)?(sudo|ssh|timeout|nohup|flock|nice|env|exec|(ba)?sh) \\s.*  # a wrapper,
@@ -32,165 +36,181 @@ public final class ScriptReview {
 
     private static final Pattern QUOTED = Pattern.compile(ScriptReader.QUOTED);
 
-    /** etcd has an option of the same name. */
+    /** Matches etcd, which has an unrelated {@code --force-new-cluster} option. */
     private static final Pattern ETCD = Pattern.compile("etcd");
 
-    private static final Pattern NEVER_FORCES = Pattern.compile("[ep]?grep|pkill|sed");
+    private static final Pattern PATTERN_TOOL = Pattern.compile("[ep]?grep|pkill|sed");
 
     private static final Pattern KEEPALIVED = Pattern.compile("(\\S*bin/|/|--\\w+=)?keepalived?(@\\S*|\\.service|/)?");
-    private static final Pattern ITS_FILES = Pattern.compile(
+    /** Matches keepalived's init script, PID and state files, and its D-Bus name. */
+    private static final Pattern KEEPALIVED_FILE = Pattern.compile(
             ".*(init\\.d/keepalived|keepalived\\.(pid|data|stats)|/tmp/keepalived\\.json|/run/(keepalived[/_])?vrrp\\.pid|org\\.keepalived\\.Vrrp1)");
+
     private static final Pattern PROCESS_TOOL =
             Pattern.compile("systemctl|service|rc-service|invoke-rc\\.d|initctl|sv|supervisorctl|monit|snap"
                     + "|start-stop-daemon|docker(-compose)?|podman|killall|killproc|pkill|pgrep|pidof|ps|check_procs");
-    /** A user, a log's tag or a node's label may have the same name. */
-    private static final Pattern NAMES_NO_PROCESS = Pattern.compile("-[tuU]|--(tag|user|label-add|label-rm)");
+    /** Matches options whose value is a user, a log tag or a node label, so "keepalived" is not the process there. */
+    private static final Pattern NON_PROCESS_OPTION = Pattern.compile("-[tuU]|--(tag|user|label-add|label-rm)");
 
     private static final Pattern FILTER = Pattern.compile("[ef]?grep|g?awk");
     private static final Pattern LISTS_PROCESSES = Pattern.compile("\\b(ps|pstree|top|systemctl|service)\\s|\\bps\\|");
-    private static final Pattern ONLY_ASKS = Pattern.compile("kill(all)? +(-q +)?(-|-s +)0\\b|USR[12]");
-    private static final Pattern STARTS = Pattern.compile("\\b((re)?start(?!-)|reload|enable|(SIG)?HUP)\\b");
-    private static final Pattern STOPS = Pattern.compile("\\b(stop(_\\w+)?|down|disable|mask|p?kill(all|proc)?)\\b");
+    /** Matches the signals that only test whether a process exists, or make keepalived dump its state. */
+    private static final Pattern QUERY_SIGNAL = Pattern.compile("kill(all)? +(-q +)?(-|-s +)0\\b|USR[12]");
 
-    /** Programs that only help the script along. */
-    private static final Pattern WITHOUT_EFFECT = Pattern.compile(
+    private static final Pattern START_VERB = Pattern.compile("\\b((re)?start(?!-)|reload|enable|(SIG)?HUP)\\b");
+    private static final Pattern STOP_VERB =
+            Pattern.compile("\\b(stop(_\\w+)?|down|disable|mask|p?kill(all|proc)?)\\b");
+
+    /** Matches utilities without side effects, which are not worth listing in a warning. */
+    private static final Pattern HARMLESS_UTILITY = Pattern.compile(
             "test|true|false|sleep|date|e?grep|awk|cut|tr|wc|head|tail|dirname|basename|pwd|env|(ba)?sh");
 
-    /** What a line does with keepalived. */
+    /** What a script line does to the keepalived process. */
     enum Use {
         STOPS,
         STARTS,
         ASKS
     }
 
-    private final List<Step> steps;
+    private final List<Step> statements;
 
-    private ScriptReview(List<Step> steps) {
-        this.steps = steps;
+    private ScriptReview(List<Step> statements) {
+        this.statements = statements;
     }
 
-    /** Reads the command's scripts as they are now. */
+    /** Analyses the current content of the scripts that the command runs. */
     public static ScriptReview of(Command command) {
         return new ScriptReview(ScriptReader.read(command));
     }
 
-    /** {@return the first place that forces a new Swarm cluster} */
+    /** Returns the location, usually {@code FILE:LINE}, of the first command that forces a new Swarm cluster. */
     public Optional<String> force() {
-        // To leave and then init makes a new cluster too, and an empty one.
-        Stream<Step> anew =
-                steps.stream().dropWhile(step -> !runs(step, "swarm leave -")).filter(step -> runs(step, "swarm init"));
-        return Stream.concat(steps.stream().filter(ScriptReview::forces), anew)
+        // "swarm leave --force" followed by "swarm init" also replaces the cluster, with an empty one.
+        Stream<Step> initsAfterLeave = statements.stream()
+                .dropWhile(statement -> !runs(statement, "swarm leave -"))
+                .filter(statement -> runs(statement, "swarm init"));
+        return Stream.concat(statements.stream().filter(ScriptReview::forces), initsAfterLeave)
                 .map(Step::place)
                 .findFirst();
     }
 
-    private static boolean runs(Step step, String words) {
-        return step.kind() != Kind.MESSAGE && code(step).contains(words);
+    private static boolean runs(Step statement, String words) {
+        return statement.kind() != Kind.MESSAGE && withoutProse(statement).contains(words);
     }
 
-    /** Returns a step's words without the quoted sentences, which any function may take as its message. */
-    private static String code(Step step) {
-        if (step.kind() != Kind.OTHER) {
-            return step.words().stream().filter(word -> !isSentence(word)).collect(Collectors.joining(" "));
+    /** Returns the text of a statement without quoted prose, which is probably a message rather than code. */
+    private static String withoutProse(Step statement) {
+        if (statement.kind() != Kind.OTHER) {
+            return statement.words().stream().filter(word -> !isProse(word)).collect(Collectors.joining(" "));
         }
-        String line = QUOTED.matcher(step.line())
+        String line = QUOTED.matcher(statement.line())
                 .replaceAll(quoted ->
-                        isSentence(step.line().substring(quoted.start() + 1, quoted.end() - 1)) ? " " : "$0");
+                        isProse(statement.line().substring(quoted.start() + 1, quoted.end() - 1)) ? " " : "$0");
         return ScriptReader.PUNCTUATION.matcher(line).replaceAll(" ");
     }
 
-    private static boolean isSentence(String text) {
+    /** Returns whether a quoted string is prose rather than a command line or an API request body. */
+    private static boolean isProse(String text) {
         if (!text.contains(" ") || text.contains("ForceNewCluster")) {
             return false;
         }
-        return FORCE.matcher(text).find() ? !FORCE_COMMAND.matcher(text).find() : !text.startsWith("docker swarm ");
+        if (FORCE.matcher(text).find()) {
+            return !FORCE_COMMAND.matcher(text).find();
+        }
+        return !text.startsWith("docker swarm ");
     }
 
-    private static boolean forces(Step step) {
-        String text = code(step);
-        // What a script prints may be the body of its request.
-        return (step.kind() != Kind.MESSAGE || text.contains("ForceNewCluster"))
+    private static boolean forces(Step statement) {
+        String text = withoutProse(statement);
+        // Printed JSON may become the body of a Docker API request.
+        boolean mayTakeEffect = statement.kind() != Kind.MESSAGE || text.contains("ForceNewCluster");
+        return mayTakeEffect
                 && FORCE.matcher(text).find()
-                && !NEVER_FORCES.matcher(step.program()).matches()
-                && !has(step.words(), ETCD);
+                && !PATTERN_TOOL.matcher(statement.program()).matches()
+                && !containsProgram(statement.words(), ETCD);
     }
 
-    /** {@return the programs that it runs besides the force, each with its first place} */
+    /** Returns the programs that the script runs besides the force, each as {@code NAME (FILE:LINE)}. */
     List<String> otherPrograms() {
-        Map<String, String> places = new LinkedHashMap<>();
-        for (Step step : steps.subList(1, steps.size())) {
-            if (step.kind() != Kind.OTHER
-                    && !forces(step)
-                    && !WITHOUT_EFFECT.matcher(step.program()).matches()
-                    && isProgram(step)) {
-                places.putIfAbsent(step.program(), step.program() + " (" + ScriptReader.name(step.place()) + ")");
+        Map<String, String> descriptions = new LinkedHashMap<>();
+        // The first statement is the call of the script itself.
+        for (Step statement : statements.subList(1, statements.size())) {
+            if (statement.kind() != Kind.OTHER
+                    && !forces(statement)
+                    && !HARMLESS_UTILITY.matcher(statement.program()).matches()
+                    && isInstalledProgram(statement)) {
+                descriptions.putIfAbsent(
+                        statement.program(), statement.program() + " (" + ScriptReader.name(statement.place()) + ")");
             }
         }
-        return List.copyOf(places.values());
+        return List.copyOf(descriptions.values());
     }
 
-    private static boolean isProgram(Step step) {
-        String word = step.words().getFirst();
+    private static boolean isInstalledProgram(Step statement) {
+        String word = statement.words().getFirst();
         return word.matches("[\\w./-]+")
                 && Stream.of(UnsafeScriptPath.SEARCH_PATH.split(":"))
                         .anyMatch(folder -> Files.isRegularFile(Path.of(folder).resolve(word)));
     }
 
-    /** {@return the places that address keepalived itself} */
+    /** Returns how the script controls or queries keepalived, by location. */
     Map<String, Use> keepalived() {
         Map<String, Use> uses = new LinkedHashMap<>();
-        steps.stream().filter(ScriptReview::addressesKeepalived).forEach(step -> uses.put(step.place(), use(step)));
+        statements.stream()
+                .filter(ScriptReview::usesKeepalived)
+                .forEach(statement -> uses.put(statement.place(), classifyUse(statement)));
         return uses;
     }
 
-    private static boolean addressesKeepalived(Step step) {
-        // Patterns for it are often written ^keepalived$ or [k]eepalived.
-        List<String> words = step.words().stream()
+    private static boolean usesKeepalived(Step statement) {
+        if (statement.kind() == Kind.MESSAGE) {
+            return false;
+        }
+        // Strip regular expression syntax, as in ^keepalived$ or [k]eepalived.
+        List<String> words = statement.words().stream()
                 .map(word -> word.replaceAll("[\\[\\]^$*]|[ {].*", ""))
                 .toList();
-        boolean filtersProcesses = has(words, FILTER)
+        boolean filtersProcesses = containsProgram(words, FILTER)
                 && !words.contains("-v")
-                && LISTS_PROCESSES.matcher(step.line()).find();
-        return step.kind() != Kind.MESSAGE
-                && (words.stream().anyMatch(ITS_FILES.asMatchPredicate())
-                        || runsKeepalived(step)
-                        || (namesKeepalived(words)
-                                && (has(step.words(), PROCESS_TOOL)
-                                        || step.program().startsWith("stop")
-                                        || filtersProcesses)));
+                && LISTS_PROCESSES.matcher(statement.line()).find();
+        boolean handlesProcesses = containsProgram(statement.words(), PROCESS_TOOL)
+                || statement.program().startsWith("stop")
+                || filtersProcesses;
+        boolean usesKeepalivedFile = words.stream().anyMatch(KEEPALIVED_FILE.asMatchPredicate());
+        return usesKeepalivedFile || runsKeepalived(statement) || (handlesProcesses && namesKeepalived(words));
     }
 
     private static boolean namesKeepalived(List<String> words) {
         return IntStream.range(0, words.size())
                 .filter(i ->
-                        i == 0 || !NAMES_NO_PROCESS.matcher(words.get(i - 1)).matches())
+                        i == 0 || !NON_PROCESS_OPTION.matcher(words.get(i - 1)).matches())
                 .mapToObj(words::get)
                 .anyMatch(KEEPALIVED.asMatchPredicate());
     }
 
-    private static boolean runsKeepalived(Step step) {
-        return step.kind() == Kind.COMMAND
-                && (step.words().getFirst().endsWith("bin/keepalived")
-                        || String.join(" ", step.words()).startsWith("keepalived -"));
+    private static boolean runsKeepalived(Step statement) {
+        return statement.kind() == Kind.COMMAND
+                && (statement.words().getFirst().endsWith("bin/keepalived")
+                        || String.join(" ", statement.words()).startsWith("keepalived -"));
     }
 
-    private static Use use(Step step) {
-        // The verb may be elsewhere in the line: kill $(pidof keepalived)
-        for (String text : List.of(String.join(" ", step.words()), step.line())) {
-            if (ONLY_ASKS.matcher(text).find()) {
+    private static Use classifyUse(Step statement) {
+        // Try the statement first, then its whole line, to cover cases such as: kill $(pidof keepalived)
+        for (String text : List.of(String.join(" ", statement.words()), statement.line())) {
+            if (QUERY_SIGNAL.matcher(text).find()) {
                 return Use.ASKS;
-            } else if (STARTS.matcher(text).find() || runsKeepalived(step)) {
+            } else if (START_VERB.matcher(text).find() || runsKeepalived(statement)) {
                 return Use.STARTS;
-            } else if (STOPS.matcher(text).find()) {
+            } else if (STOP_VERB.matcher(text).find()) {
                 return Use.STOPS;
-            } else if (!step.line().contains("kill")) {
+            } else if (!statement.line().contains("kill")) {
                 break;
             }
         }
         return Use.ASKS;
     }
 
-    private static boolean has(List<String> words, Pattern program) {
+    private static boolean containsProgram(List<String> words, Pattern program) {
         return words.stream().map(ScriptReader::name).anyMatch(program.asMatchPredicate());
     }
 }

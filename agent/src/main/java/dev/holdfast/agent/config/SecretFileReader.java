@@ -13,12 +13,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads secrets from outside the configuration: from files and from systemd credentials. */
+/**
+ * Reads the secrets that a configuration refers to, from private files or from systemd credentials.
+ * {@link PeersReader} uses it for cluster secrets and {@link AuthenticationReader} for HMAC keys.
+ */
 final class SecretFileReader {
     static final String FILE_FORM = "the absolute path of a file that only its owner can read (chmod 600)";
     static final String CREDENTIAL_FORM = "the name of a credential that the unit loads (LoadCredential=NAME:PATH)";
 
-    /** Where systemd puts a service's credentials, systemd.exec(5). */
+    /** The environment variable with the directory of a service's credentials; see systemd.exec(5). */
     private static final String CREDENTIALS_DIRECTORY = "CREDENTIALS_DIRECTORY";
 
     private static final int MAX_BYTES = 4096;
@@ -32,7 +35,12 @@ final class SecretFileReader {
     private final Map<String, String> environment;
     private final boolean secretsOptional;
 
-    /** @param secretsOptional whether an unreadable secret is only a warning, because the agent may be able to read it */
+    /**
+     * Creates a reader.
+     *
+     * @param secretsOptional whether the configuration is only validated, so that a secret which the running agent
+     *     might be able to read causes a warning instead of an error
+     */
     SecretFileReader(ConfigReport report, Map<String, String> environment, boolean secretsOptional) {
         this.report = report;
         this.environment = environment;
@@ -40,14 +48,15 @@ final class SecretFileReader {
     }
 
     /**
-     * Where a secret is.
+     * The location of a secret.
      *
-     * @param key the full key that names it
-     * @param name the path of a file, or the name of a credential
+     * @param key the full configuration key that refers to the secret
+     * @param isFile true for a file, false for a systemd credential
+     * @param name the path of the file, or the name of the credential
      */
     record Location(String key, boolean isFile, String name) {}
 
-    /** Reads and finishes a section that must have either {@code file} or {@code credential}. */
+    /** Reads a section that must have exactly one of {@code file} and {@code credential}; empty if it is invalid. */
     Optional<Location> locate(HoconSection section) {
         Optional<String> file = section.scalar("file", FILE_FORM, text -> text);
         Optional<String> credential = section.scalar("credential", CREDENTIAL_FORM, text -> text);
@@ -59,7 +68,7 @@ final class SecretFileReader {
         return Optional.of(location(section, file, credential));
     }
 
-    /** The file if there is one, otherwise the credential. */
+    /** Returns the location of the file if one is given, or else that of the credential. */
     static Location location(HoconSection section, Optional<String> file, Optional<String> credential) {
         return file.isPresent()
                 ? new Location(section.path("file"), true, file.get())
@@ -67,48 +76,53 @@ final class SecretFileReader {
     }
 
     /**
-     * The text of a secret; empty, and reported, if it can't be read.
+     * Returns the text of a secret. If the secret is unreadable, reports a fault and returns empty.
      *
-     * @param placeholder replaces an unreadable secret while a configuration is only checked. No agent runs with it
+     * @param placeholder the result for an inaccessible secret when the configuration is only validated
      */
-    Optional<String> text(Location at, Optional<String> placeholder) {
+    Optional<String> text(Location location, String placeholder) {
         try {
-            return Optional.of(at.isFile() ? file(at.name()) : credential(at.name()));
+            return Optional.of(location.isFile() ? readPrivateFile(location.name()) : readCredential(location.name()));
         } catch (UnreadableException e) {
             if (e.agentMayRead && secretsOptional) {
                 report.warn(
                         WarningReason.KEY_MISSING,
-                        at.key(),
-                        at.name() + " can't be read here, and without it the agent does not start; accepted: "
+                        location.key(),
+                        location.name() + " can't be read here, and without it the agent does not start; accepted: "
                                 + e.accepted);
-                return placeholder;
+                return Optional.of(placeholder);
             }
-            report.fault(FaultReason.UNREADABLE, at.key(), at.name(), e.accepted);
+            report.fault(FaultReason.UNREADABLE, location.key(), location.name(), e.accepted);
             return Optional.empty();
         }
     }
 
-    /** A secret can't be read. */
+    /** Thrown if a secret cannot be read. {@code accepted} describes a valid source for the error message. */
     private static final class UnreadableException extends Exception {
         private static final long serialVersionUID = 1L;
         private final String accepted;
 
-        /** Whether the agent may still be able to read it: on another host, as another user, or under systemd. */
+        /** Whether the agent might still read the secret: on another host, as another user, or under systemd. */
         private final boolean agentMayRead;
 
         UnreadableException(String accepted) {
             this(accepted, false);
         }
 
-        UnreadableException(String accepted, boolean agentMayRead) {
+        /** Creates the exception for a secret that is out of reach for this process, but perhaps not for the agent. */
+        static UnreadableException inaccessible(String accepted) {
+            return new UnreadableException(accepted, true);
+        }
+
+        private UnreadableException(String accepted, boolean agentMayRead) {
             super(accepted);
             this.accepted = accepted;
             this.agentMayRead = agentMayRead;
         }
     }
 
-    /** The text of a file without trailing whitespace. */
-    private static String file(String path) throws UnreadableException {
+    /** Reads a file that must be accessible only to its owner. */
+    private static String readPrivateFile(String path) throws UnreadableException {
         if (!path.startsWith("/") || path.indexOf('\0') >= 0) {
             throw new UnreadableException(FILE_FORM);
         }
@@ -118,29 +132,28 @@ final class SecretFileReader {
                 throw new UnreadableException("a file that only its owner can read: chmod 600 " + path);
             }
         } catch (NoSuchFileException e) {
-            throw new UnreadableException("a file that exists", true);
+            throw UnreadableException.inaccessible("a file that exists");
         } catch (AccessDeniedException e) {
-            throw new UnreadableException(FILE_FORM, true);
+            throw UnreadableException.inaccessible(FILE_FORM);
         } catch (IOException e) {
             throw new UnreadableException(FILE_FORM);
         }
-        return read(file, FILE_FORM);
+        return readStripped(file, FILE_FORM);
     }
 
-    /** The text of a credential without trailing whitespace. */
-    private String credential(String name) throws UnreadableException {
+    private String readCredential(String name) throws UnreadableException {
         String folder = environment.get(CREDENTIALS_DIRECTORY);
         if (!name.matches("[A-Za-z0-9._-]+") || name.startsWith(".")) {
             throw new UnreadableException(CREDENTIAL_FORM);
         }
         if (folder == null) {
-            throw new UnreadableException(CREDENTIAL_FORM, true);
+            throw UnreadableException.inaccessible(CREDENTIAL_FORM);
         }
         // Do not check permissions: systemd sets them, and may let the service's group read the file.
-        return read(Path.of(folder).resolve(name), CREDENTIAL_FORM);
+        return readStripped(Path.of(folder).resolve(name), CREDENTIAL_FORM);
     }
 
-    private static String read(Path file, String accepted) throws UnreadableException {
+    private static String readStripped(Path file, String accepted) throws UnreadableException {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             throw new UnreadableException("a regular file");
         }
@@ -151,7 +164,7 @@ final class SecretFileReader {
             }
             return new String(bytes, StandardCharsets.UTF_8).stripTrailing();
         } catch (AccessDeniedException e) {
-            throw new UnreadableException(accepted, true);
+            throw UnreadableException.inaccessible(accepted);
         } catch (IOException e) {
             throw new UnreadableException(accepted);
         }

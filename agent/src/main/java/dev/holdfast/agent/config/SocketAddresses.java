@@ -5,16 +5,23 @@ import java.net.InetSocketAddress;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads literal addresses with ports; no name is ever looked up. */
+/**
+ * Parses socket addresses and host names for the configuration readers, without any DNS lookup. All methods
+ * throw {@link IllegalArgumentException} for invalid text.
+ */
 final class SocketAddresses {
     static final String LISTEN_FORM = "ADDRESS:PORT with a literal address and a port 1..65535";
 
+    static final int MAX_PORT = 65_535;
+
+    /** Matches {@code [IPV6]:PORT} or {@code IPV4:PORT}; the groups are the IPv6 address, the IPv4 address and the port. */
     private static final Pattern WITH_PORT = Pattern.compile("(?:\\[([^\\]]+)\\]|([^:]+)):(\\d{1,5})");
+
     private static final Pattern BRACKETED = Pattern.compile("\\[([^\\]]+)\\]");
 
     private SocketAddresses() {}
 
-    /** An address with its port. */
+    /** Parses a literal IP address with a mandatory port. */
     static InetSocketAddress listen(String text) {
         Matcher matcher = WITH_PORT.matcher(text);
         if (!matcher.matches()) {
@@ -25,16 +32,15 @@ final class SocketAddresses {
         return new InetSocketAddress(IpAddress.parse(host).toInetAddress(), port);
     }
 
-    /** A port of one to five digits. */
     static int port(String digits) {
         int port = Integer.parseInt(digits);
-        if (port < 1 || port > 65_535) {
+        if (port < 1 || port > MAX_PORT) {
             throw new HoconSection.OutOfRangeException("a port 1..65535");
         }
         return port;
     }
 
-    /** An address, with or without a port. */
+    /** Parses a literal IP address with an optional port. */
     static InetSocketAddress peer(String text, int defaultPort) {
         if (WITH_PORT.matcher(text).matches()) {
             return listen(text);

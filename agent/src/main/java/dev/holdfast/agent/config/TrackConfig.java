@@ -8,15 +8,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The trackers that decide an instance's effective priority. Scripts, checks, files and processes refer to
- * {@link VrrpConfig#trackers()}, at most once to each.
+ * The {@code track} section of a VRRP instance or sync group. It lists the trackers (health checks) whose
+ * results change the instance's priority or put it into the FAULT state. Scripts, checks, files and processes
+ * refer by name to definitions in {@link VrrpConfig#trackers()}.
  *
- * @param scripts programs that are run
+ * @param scripts programs that must exit with status 0
  * @param interfaces network interfaces whose link must be up, besides the instance's own
- * @param checks services that the agent connects to
- * @param files files that hold a number
- * @param processes processes that must run
- * @param swarm how it tracks the Swarm; empty if it does not
+ * @param checks HTTP, TCP or DNS services that must respond
+ * @param files files that contain a priority adjustment
+ * @param processes processes that must be running
+ * @param swarm when the health of the local Swarm node is tracked; empty if it is not
  */
 public record TrackConfig(
         List<TrackerReference> scripts,
@@ -25,6 +26,9 @@ public record TrackConfig(
         List<TrackerReference> files,
         List<TrackerReference> processes,
         Optional<SwarmTracking> swarm) {
+
+    /** The built-in tracker for the local Swarm node. It has no weight, so a failure means FAULT. */
+    private static final TrackerReference SWARM_HEALTH = new TrackerReference("health", 0, false);
 
     public TrackConfig {
         scripts = List.copyOf(scripts);
@@ -59,7 +63,7 @@ public record TrackConfig(
             case CHECK -> checks;
             case FILE -> files;
             case PROCESS -> processes;
-            case SWARM -> swarm.isPresent() ? List.of(new TrackerReference("health", 0, false)) : List.of();
+            case SWARM -> swarm.isPresent() ? List.of(SWARM_HEALTH) : List.of();
         };
     }
 
@@ -67,17 +71,17 @@ public record TrackConfig(
      * An instance's reference to a tracker. Weight and reverse default to the tracker's own settings.
      *
      * @param name the tracker's name
-     * @param weight -254..254; 0: down means FAULT, positive: added while up, negative: subtracted while down; for a file
-     *     see {@link FileConfig}
+     * @param weight the effect on the priority, -254..254. A positive weight is added while the tracker is up, a
+     *     negative one while it is down. With 0, a failure means FAULT. For files, see {@link FileConfig}
      * @param reverse whether up and down are swapped
      */
     public record TrackerReference(String name, int weight, boolean reverse) {}
 
     /** How an instance tracks the health of this Swarm node: {@code track.swarm}. */
     public enum SwarmTracking {
-        /** From the start. */
+        /** The node's health is always tracked. */
         ON,
-        /** From the moment when this host is first seen in a Swarm. */
+        /** Tracking starts once this host has been a member of a Swarm. */
         AUTO
     }
 }

@@ -8,28 +8,32 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** A named tracker under {@code holdfast.vrrp}. */
+/**
+ * The definition of a tracker: a named, periodic health check that is either up or down. VRRP instances refer to
+ * trackers in their {@link TrackConfig}, so that an unhealthy host releases the virtual addresses. Record
+ * components that all kinds share are documented on the methods of this interface.
+ */
 public sealed interface TrackerConfig {
-    /** Unique among those of its kind. */
+    /** Returns the name, which is unique among the trackers of the same kind. */
     String name();
 
-    /** The time from the start of one check to the start of the next. */
+    /** Returns the time from the start of one check to the start of the next. */
     Duration interval();
 
-    /** Successes in a row until it counts as up. */
+    /** Returns the number of consecutive successes after which the tracker is up. */
     default int rise() {
         return 1;
     }
 
-    /** Failures in a row until it counts as down. */
+    /** Returns the number of consecutive failures after which the tracker is down. */
     default int fall() {
         return 1;
     }
 
-    /** The default weight, -254..254. An instance can override it. */
+    /** Returns the effect on the priority, unless an instance's {@link TrackConfig.TrackerReference} overrides it. */
     int weight();
 
-    /** Whether up and down are swapped by default. An instance can override it. */
+    /** Returns whether up and down are swapped, unless an instance overrides it. */
     boolean reverse();
 
     /**
@@ -49,17 +53,10 @@ public sealed interface TrackerConfig {
     /**
      * A program that runs periodically. Exit status 0 means up.
      *
-     * @param name unique among the scripts
-     * @param command what is run
-     * @param interval from one start to the next, 10 ms..1 d; default 1 s
-     * @param timeout when a run counts as failed, 10 ms..1 d; default: the interval
-     * @param rise successes in a row until it counts as up, 1..1000; default 1
-     * @param fall failures in a row until it counts as down, 1..1000; default 1
-     * @param weight -253..253, unless the tracking instance says otherwise; default 0, which means FAULT while down
-     * @param reverse whether up and down are swapped, unless the tracking instance overrides it; default false
-     * @param init its state before the first result; default unknown
-     * @param user who runs it; empty: the agent's own user
-     * @param writers who may have write access to it if it runs as root
+     * @param timeout the time after which a run counts as failed
+     * @param init the state before the first result
+     * @param user the user to run as; empty for the agent's own user
+     * @param writers who may have write access to the program if it runs as root
      */
     record ScriptConfig(
             String name,
@@ -93,17 +90,9 @@ public sealed interface TrackerConfig {
     }
 
     /**
-     * A service that the agent checks periodically by connecting to it.
+     * A network service that the agent probes itself, without a script.
      *
-     * @param name unique among the checks
-     * @param target the service to check
-     * @param interval from one start to the next, 10 ms..1 d; default 1 s
-     * @param timeout limit for the whole check (DNS lookup, connection, headers and body), 10 ms..1 d; default: the
-     *     interval
-     * @param rise successes in a row until it counts as up, 1..1000; default 1
-     * @param fall failures in a row until it counts as down, 1..1000; default 1
-     * @param weight -253..253, unless the tracking instance says otherwise; default 0, which means FAULT while down
-     * @param reverse whether up and down are swapped, unless the tracking instance overrides it; default false
+     * @param timeout the limit for the whole probe, including the DNS lookup, the connection and the response
      */
     record CheckConfig(
             String name,
@@ -120,27 +109,27 @@ public sealed interface TrackerConfig {
         public sealed interface Target {}
 
         /**
-         * A GET that must be answered in full; redirects are not followed.
+         * An HTTP GET that must return a complete response with an accepted status. Redirects are not followed.
          *
-         * @param url http or https, with a host and without a user
-         * @param lowest the lowest accepted status, 100..599
-         * @param highest the highest accepted status, not below the lowest
-         * @param tlsVerify whether the certificate must be valid and match the URL's host; default true
+         * @param url an http or https URL without user information
+         * @param lowest the lowest accepted status code
+         * @param highest the highest accepted status code
+         * @param tlsVerify whether the certificate must be valid and match the URL's host
          */
         public record Http(URI url, int lowest, int highest, boolean tlsVerify) implements Target {}
 
         /**
-         * A connection that must be accepted.
+         * A TCP port that must accept a connection.
          *
-         * @param endpoint unresolved: the name is looked up each time
+         * @param endpoint an unresolved address; the host name is looked up for each probe
          */
         public record Tcp(InetSocketAddress endpoint) implements Target {}
 
         /**
-         * A name that a server must resolve.
+         * A DNS server that must resolve a name.
          *
-         * @param server unresolved
-         * @param name without a dot at its end
+         * @param server the unresolved address of the server
+         * @param name the name to query, without a trailing dot
          */
         public record Dns(InetSocketAddress server, String name) implements Target {}
 
@@ -151,17 +140,14 @@ public sealed interface TrackerConfig {
     }
 
     /**
-     * A file that contains a number, like keepalived's {@code track_file}. The number times the weight is added to the
-     * priority, and a product of -254 or less is a fault. With weight 0, every number except 0 is a fault. A missing file
-     * counts as 0.
+     * A file that contains a number, like keepalived's {@code track_file}. The number times the weight is added to
+     * the priority, and a product of -254 or less means FAULT. With weight 0, every number except 0 means FAULT. A
+     * missing file counts as 0.
      *
-     * @param name unique among the files
-     * @param file its absolute path
-     * @param interval time between reads, 10 ms..1 d; default 250 ms
-     * @param initValue written into the file when the agent starts, if the file is not there
-     * @param overwrite whether {@code initValue} also replaces an existing file; default false
-     * @param weight -254..254, unless the tracking instance says otherwise; default 1
-     * @param reverse whether the product is subtracted, or with weight 0 the number 0 is the fault; default false
+     * @param file the absolute path
+     * @param initValue the number to write at startup if the file does not exist
+     * @param overwrite whether {@code initValue} also replaces an existing file
+     * @param reverse whether the product is subtracted instead; with weight 0, whether 0 means FAULT instead
      */
     record FileConfig(
             String name,
@@ -179,20 +165,16 @@ public sealed interface TrackerConfig {
     }
 
     /**
-     * Processes that must run on this host, as keepalived's {@code track_process}. Zombies do not count.
+     * Processes that must be running on this host, like keepalived's {@code track_process}. Zombies do not count.
      *
-     * @param name unique among the processes
-     * @param process the process's name, or with {@code fullCommand} its first word, then parameters; at least one word
-     * @param fullCommand whether the first word of the command line is compared instead of the kernel's name of the process
-     *     (15 bytes); default: if the name begins with {@code /}
-     * @param paramMatch which parameters match; default EXACT if any are given, or else ANY
-     * @param quorum how many must run, 0..65535; default 1
-     * @param quorumMax how many may run, 0..65535; empty: any number
-     * @param interval time between checks, 10 ms..1 d; default 1 s
-     * @param forkDelay how long the check must pass before it counts as up, 0..1 h; default 0
-     * @param terminateDelay how long the check must fail before it counts as down, 0..1 h; default 0
-     * @param weight -254..254, unless the tracking instance says otherwise; default 0
-     * @param reverse whether up and down are swapped, unless the tracking instance overrides it; default false
+     * @param process the process name, optionally followed by parameters
+     * @param fullCommand whether the name is compared with the first word of the command line, instead of the
+     *     kernel's 15-byte process name
+     * @param paramMatch how the parameters are compared
+     * @param quorum the minimum number of matching processes
+     * @param quorumMax the maximum number of matching processes; empty for no limit
+     * @param forkDelay how long the check must pass before the tracker is up
+     * @param terminateDelay how long the check must fail before the tracker is down
      */
     record ProcessConfig(
             String name,

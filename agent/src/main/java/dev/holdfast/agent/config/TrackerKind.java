@@ -2,7 +2,9 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
-/** What can be tracked. */
+/**
+ * The kinds of tracker (health check) that can affect a VRRP instance. {@link TrackConfig} describes each kind.
+ */
 public enum TrackerKind implements LabelledEnum {
     SCRIPT("scripts"),
     INTERFACE("interfaces"),
@@ -17,7 +19,7 @@ public enum TrackerKind implements LabelledEnum {
         this.key = key;
     }
 
-    /** The configuration key for this kind, under {@code vrrp} and under an instance's {@code track}. */
+    /** Returns the configuration key for this kind, under {@code vrrp} and under an instance's {@code track}. */
     public String key() {
         return key;
     }

@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads {@code virtual-mac} ({@code true}, {@code false} or a block) and gives each virtual MAC interface a unique
- * name.
+ * Reads the {@code virtual-mac} key of each VRRP instance: {@code true}, {@code false} or an object with
+ * options. With a virtual MAC, the addresses are held on a macvlan interface whose MAC address moves with them.
+ * One reader handles all instances, so that it can keep the interface names unique.
  */
 final class VirtualMacReader {
     private static final String KEY = "virtual-mac";
@@ -20,12 +21,13 @@ final class VirtualMacReader {
             "a unicast MAC address of six bytes, such as 02:00:00:00:00:33, the same on all hosts";
 
     private final ConfigReport report;
-    private final Map<String, String> instances = new HashMap<>();
+    private final Map<String, String> instanceByInterface = new HashMap<>();
 
     VirtualMacReader(ConfigReport report) {
         this.report = report;
     }
 
+    /** Returns the virtual MAC of the named instance; empty if the instance uses none. */
     Optional<VirtualMac> read(
             HoconSection section, String instance, IpFamily family, int virtualRouterId, Transport transport) {
         if (!section.holdsObject(KEY)) {
@@ -33,30 +35,30 @@ final class VirtualMacReader {
                 return Optional.empty();
             }
             return Optional.of(new VirtualMac(
-                    freeName(instance, family, virtualRouterId),
+                    reserveName(instance, family, virtualRouterId),
                     VirtualMac.addressOf(family, virtualRouterId),
                     defaultTransmit(transport)));
         }
-        HoconSection keys = section.section(KEY);
-        Optional<String> name = keys.scalar("name", NameRules.INTERFACE_FORM, NameRules::networkInterface);
-        Optional<Long> address = keys.scalar("address", ADDRESS_FORM, VirtualMac::parseAddress);
-        Transmit transmit = keys.choice("transmit", List.of(Transmit.values()), defaultTransmit(transport));
-        keys.finish();
+        HoconSection options = section.section(KEY);
+        Optional<String> name = options.scalar("name", NameRules.INTERFACE_FORM, NameRules::networkInterface);
+        Optional<Long> address = options.scalar("address", ADDRESS_FORM, VirtualMac::parseAddress);
+        Transmit transmit = options.choice("transmit", List.of(Transmit.values()), defaultTransmit(transport));
+        options.finish();
         if (transport instanceof Transport.Unicast && transmit == Transmit.VIRTUAL) {
-            report.fault(FaultReason.CONFLICT, keys.path("transmit"), "virtual", "base, for unicast adverts");
+            report.fault(FaultReason.CONFLICT, options.path("transmit"), "virtual", "base, for unicast adverts");
         }
-        name.ifPresent(chosen -> {
-            String other = instances.putIfAbsent(chosen, instance);
-            if (other != null) {
+        name.ifPresent(interfaceName -> {
+            String otherInstance = instanceByInterface.putIfAbsent(interfaceName, instance);
+            if (otherInstance != null) {
                 report.fault(
                         FaultReason.DUPLICATE,
-                        keys.path("name"),
-                        chosen,
-                        "a name that no other virtual MAC has; " + other + " has it");
+                        options.path("name"),
+                        interfaceName,
+                        "a name that no other virtual MAC has; " + otherInstance + " has it");
             }
         });
         return Optional.of(new VirtualMac(
-                name.orElseGet(() -> freeName(instance, family, virtualRouterId)),
+                name.orElseGet(() -> reserveName(instance, family, virtualRouterId)),
                 address.orElseGet(() -> VirtualMac.addressOf(family, virtualRouterId)),
                 transmit));
     }
@@ -68,10 +70,10 @@ final class VirtualMacReader {
         return transport instanceof Transport.Unicast ? Transmit.BASE : Transmit.VIRTUAL;
     }
 
-    /** Adds a number to the name if several interfaces use the same virtual router id, as keepalived does. */
-    private String freeName(String instance, IpFamily family, int virtualRouterId) {
+    /** Reserves the standard interface name, and adds a counter if that name is taken, as keepalived does. */
+    private String reserveName(String instance, IpFamily family, int virtualRouterId) {
         String name = VirtualMac.nameOf(family, virtualRouterId);
-        for (int i = 1; instances.putIfAbsent(name, instance) != null; i++) {
+        for (int i = 1; instanceByInterface.putIfAbsent(name, instance) != null; i++) {
             name = "vrrp" + (family == IpFamily.IPV6 ? "6-" : "") + i + "." + virtualRouterId;
         }
         return name;

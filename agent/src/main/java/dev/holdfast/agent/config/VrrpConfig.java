@@ -15,17 +15,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The virtual routers of this host.
+ * The {@code holdfast.vrrp} section: this host's VRRP instances (virtual routers) and the settings that they
+ * share.
  *
- * @param instances sorted by their unique names
- * @param trackers all scripts, checks, files and processes, sorted by kind and name
- * @param groups in the order of their names; each instance is a member of one at most
- * @param startupDelay how long after the agent's start all instances only listen
- * @param fifo where each transition is written as a line
- * @param realTime whether the event loop is scheduled in real time where that is permitted
- * @param nodes the hosts that {@code priorities} names in any instance
- * @param scriptsMayForce whether a script that forces a new Swarm cluster runs although Holdfast heals
- * @param linkDelays by the name of the interface
+ * @param instances the instances, sorted by name
+ * @param trackers the definitions of all health checks, sorted by kind and name
+ * @param groups the sync groups, sorted by name
+ * @param startupDelay how long after the agent's start the instances only listen
+ * @param fifo the named pipe to which each state transition is written, if any
+ * @param realTime whether the event loop uses real-time scheduling where that is permitted
+ * @param nodes the host names in the {@code priorities} maps of all instances
+ * @param scriptsMayForce whether scripts may run {@code docker swarm init --force-new-cluster} although Holdfast
+ *     heals the Swarm itself
+ * @param linkDelays the debounce times for link state changes, by interface name
  */
 public record VrrpConfig(
         List<InstanceConfig> instances,
@@ -38,13 +40,16 @@ public record VrrpConfig(
         boolean scriptsMayForce,
         Map<String, LinkDelay> linkDelays) {
     /**
-     * Above this many adverts per second, the code is too slow without a warm-up: while hundreds of instances take
-     * over, the first ones send nothing for longer than Master_Down_Interval.
+     * Above this many adverts (VRRP's heartbeat packets) per second, the JVM needs a warm-up. Without one, a
+     * takeover of hundreds of instances is so slow that the other hosts time out the first instances again.
      */
-    private static final long ADVERTS_OF_BUSY_HOST = 5000;
+    private static final long BUSY_ADVERT_RATE = 5000;
 
-    /** Above this many adverts per second, the start gets a {@link #skew}. One instance never has as many. */
-    private static final long ADVERTS_FOR_SKEW = 100;
+    /**
+     * Above this many adverts per second, {@link #startupSkew} is added to the startup delay. One instance never exceeds
+     * it.
+     */
+    private static final long SKEW_ADVERT_RATE = 100;
 
     private static final int HIGHEST_PRIORITY = 255;
     private static final Duration SKEW_PER_PRIORITY = Duration.ofMillis(4);
@@ -55,7 +60,7 @@ public record VrrpConfig(
         groups = List.copyOf(groups);
     }
 
-    /** {@return the names of the instances that have a tracker, also through their group} */
+    /** Returns the names of the instances that have a tracker, either directly or through their group. */
     public Set<String> trackedInstances() {
         return groupedInstances().stream()
                 .filter(instance -> Stream.of(TrackerKind.values())
@@ -64,20 +69,20 @@ public record VrrpConfig(
                 .collect(Collectors.toSet());
     }
 
-    /** The configuration for the VRRP engine. */
+    /** Returns the configuration for the VRRP engine. */
     public EngineSpec engineSpec() {
         return new EngineSpec(
                 specs(),
                 groups.stream()
                         .map(group -> new GroupSpec(group.name(), group.members()))
                         .toList(),
-                advertsPerSecond() > ADVERTS_FOR_SKEW ? startupDelay.plus(skew()) : startupDelay,
+                advertsPerSecond() > SKEW_ADVERT_RATE ? startupDelay.plus(startupSkew()) : startupDelay,
                 linkDelays);
     }
 
-    /** Whether the instances send so many adverts per second that the code needs a warm-up. */
+    /** Returns whether the instances send so many adverts per second that the JVM needs a warm-up. */
     public boolean isBusy() {
-        return advertsPerSecond() > ADVERTS_OF_BUSY_HOST;
+        return advertsPerSecond() > BUSY_ADVERT_RATE;
     }
 
     private long advertsPerSecond() {
@@ -87,11 +92,11 @@ public record VrrpConfig(
     }
 
     /**
-     * An extra startup delay that is longer for lower priorities. Hosts that start together can become ready further apart
-     * than their Skew_Times, 39 ms for 100 priorities at 100 ms. Without the delay, a low-priority host could take all addresses and lose
-     * them again at once.
+     * Returns an extra startup delay that is longer for lower priorities. VRRP staggers hosts by priority too, but
+     * at short advert intervals only by milliseconds, which is less than startup times vary. Without this delay, a
+     * low-priority host could take all addresses and lose them again at once.
      */
-    private Duration skew() {
+    private Duration startupSkew() {
         int highest = instances.stream()
                 .mapToInt(instance -> instance.spec().priority())
                 .max()
@@ -101,10 +106,10 @@ public record VrrpConfig(
 
     /** Returns the instances, with the trackers and the priority change setting of their sync groups added. */
     public List<InstanceConfig> groupedInstances() {
-        return instances.stream().map(this::grouped).toList();
+        return instances.stream().map(this::withGroupSettings).toList();
     }
 
-    /** Whether any instance tracks the Swarm. */
+    /** Returns whether any instance tracks the health of the local Swarm node. */
     public boolean tracksSwarm() {
         return groupedInstances().stream()
                 .anyMatch(instance -> instance.track().swarm().isPresent());
@@ -115,28 +120,29 @@ public record VrrpConfig(
         return instances.stream()
                 .filter(instance -> instance.name().equals(name))
                 .findFirst()
-                .map(this::grouped);
+                .map(this::withGroupSettings);
     }
 
-    private InstanceConfig grouped(InstanceConfig instance) {
-        return groups.stream()
-                .filter(group -> group.members().contains(instance.name()))
-                .findFirst()
-                .map(group -> new InstanceConfig(
+    private InstanceConfig withGroupSettings(InstanceConfig instance) {
+        for (GroupConfig group : groups) {
+            if (group.members().contains(instance.name())) {
+                boolean priorityChanges =
+                        instance.hooks().priorityChanges() || group.hooks().priorityChanges();
+                return new InstanceConfig(
                         instance.spec(),
                         instance.track().merge(group.track()),
-                        instance.hooks()
-                                .withPriorityChanges(instance.hooks().priorityChanges()
-                                        || group.hooks().priorityChanges())))
-                .orElse(instance);
+                        instance.hooks().withPriorityChanges(priorityChanges));
+            }
+        }
+        return instance;
     }
 
-    /** The engine's settings for each instance. */
+    /** Returns the VRRP engine's settings for each instance. */
     public List<InstanceSpec> specs() {
         return instances.stream().map(InstanceConfig::spec).toList();
     }
 
-    /** The scripts among the trackers. */
+    /** Returns the trackers that are scripts. */
     public List<ScriptConfig> scripts() {
         return trackers.stream()
                 .filter(ScriptConfig.class::isInstance)
@@ -147,10 +153,10 @@ public record VrrpConfig(
     /**
      * A sync group: instances that are MASTER together or not at all.
      *
-     * @param name unique among the groups
-     * @param members names of instances, one at least; each is in one group at most
-     * @param track what each member tracks besides its own
-     * @param hooks the programs that the group's transitions start
+     * @param name the unique name of the group
+     * @param members the names of the instances; an instance belongs to at most one group
+     * @param track the trackers that apply to every member, in addition to the member's own
+     * @param hooks the commands to run when the group changes state
      */
     public record GroupConfig(String name, List<String> members, TrackConfig track, NotifyConfig hooks) {
         public GroupConfig {
@@ -158,7 +164,7 @@ public record VrrpConfig(
         }
     }
 
-    /** Returns whether any instance uses this tracker. One that is not used never runs. */
+    /** Returns whether any instance uses this tracker. An unused tracker never runs. */
     boolean isTracked(TrackerConfig tracker) {
         return groupedInstances().stream()
                 .flatMap(instance -> instance.track().of(tracker.kind()).stream())

@@ -16,8 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Addresses with options, in HOCON and from a keepalived.conf. */
+/** Tests how virtual addresses and their options are read. Each test supplies the items of an address list. */
 class AddressReaderTest {
+    private static final int SCOPE_LINK = 253;
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
     private static String hocon(String addresses) {
@@ -41,7 +42,7 @@ class AddressReaderTest {
     }
 
     @Test
-    void allOptionsArrive() throws ConfigException {
+    void readsAllOptions() throws ConfigException {
         assertThat(load("""
                 {
                   address = "10.0.1.70/24"
@@ -53,19 +54,21 @@ class AddressReaderTest {
                   prefix-route = false
                   deprecated = true
                 }"""))
-                .containsExactly(VipAddress.parse("10.0.1.70/24")
-                        .with(new AddressOptions(
-                                Optional.of("eth1"),
-                                false,
-                                Optional.of("eth1:vip"),
-                                253,
-                                Optional.of(IpAddress.parse("10.0.1.255")),
-                                false,
-                                Optional.of(true))));
+                .singleElement()
+                .returns(IpAddress.parse("10.0.1.70"), VipAddress::address)
+                .returns(24, VipAddress::prefixLength)
+                .extracting(VipAddress::options)
+                .returns(Optional.of("eth1"), AddressOptions::device)
+                .returns(false, AddressOptions::track)
+                .returns(Optional.of("eth1:vip"), AddressOptions::label)
+                .returns(SCOPE_LINK, AddressOptions::scope)
+                .returns(Optional.of(IpAddress.parse("10.0.1.255")), AddressOptions::broadcast)
+                .returns(false, AddressOptions::prefixRoute)
+                .returns(Optional.of(true), AddressOptions::deprecated);
     }
 
     @Test
-    void anObjectWithoutOptionsIsTheSameAsAString() throws ConfigException {
+    void treatsObjectWithDefaultOptionsLikePlainString() throws ConfigException {
         assertThat(load("{ address = \"10.0.1.70\", device = eth0, scope = 0 }, \"10.0.1.71/24\""))
                 .containsExactly(VipAddress.parse("10.0.1.70/32"), VipAddress.parse("10.0.1.71/24"));
     }
@@ -78,8 +81,7 @@ class AddressReaderTest {
         "10.0.1.70/0, +, 255.255.255.255",
         "10.0.1.70/32, 10.9.9.9, 10.9.9.9"
     })
-    void theBroadcastAddressIsGivenOrReckoned(String address, String broadcast, String expected)
-            throws ConfigException {
+    void resolvesBroadcastAddress(String address, String broadcast, String expected) throws ConfigException {
         assertThat(load("{ address = \"" + address + "\", broadcast = \"" + broadcast + "\" }"))
                 .singleElement()
                 .satisfies(vip -> assertThat(vip.options().broadcast()).contains(IpAddress.parse(expected)));
@@ -103,20 +105,21 @@ class AddressReaderTest {
             { address = "10.0.1.70", brd = "+" }               | brd       | UNKNOWN_KEY
             { address = ["10.0.1.70"] }                        | address   | WRONG_TYPE
             """)
-    void aWrongOptionIsNamed(String item, String key, FaultReason reason) {
-        ConfigException refused = catchThrowableOfType(
-                ConfigException.class, () -> load("\"10.0.0.70\"], excluded-addresses = [" + item));
-        assertThat(refused.faults()).hasSize(1).first().satisfies(fault -> {
+    void reportsInvalidOptionWithItsKey(String item, String key, FaultReason reason) {
+        // Excluded addresses may be of either family, so the IPv6 items cause no second fault.
+        String text = hocon("\"10.0.0.70\"") + "holdfast.vrrp.instances.VI_1.excluded-addresses = [" + item + "]";
+        ConfigException error = catchThrowableOfType(ConfigException.class, () -> LOADER.load("test.conf", text));
+        assertThat(error.faults()).hasSize(1).first().satisfies(fault -> {
             assertThat(fault.key()).isEqualTo("holdfast.vrrp.instances.VI_1.excluded-addresses[0]." + key);
             assertThat(fault.reason()).isEqualTo(reason);
         });
     }
 
     @Test
-    void theSameAddressOnTwoDevicesIsThereTwice() {
-        ConfigException refused = catchThrowableOfType(
+    void rejectsSameAddressOnTwoDevices() {
+        ConfigException error = catchThrowableOfType(
                 ConfigException.class, () -> load("\"10.0.0.70\", { address = \"10.0.0.70\", device = eth1 }"));
-        assertThat(refused.faults()).extracting(ConfigFault::reason).containsExactly(FaultReason.DUPLICATE);
+        assertThat(error.faults()).extracting(ConfigFault::reason).containsExactly(FaultReason.DUPLICATE);
     }
 
     @ParameterizedTest
@@ -131,7 +134,7 @@ class AddressReaderTest {
             fd00::70/64 preferred_lft 0               | { address = "fd00::70/64", deprecated = true }
             10.0.0.70 dev eth1 no_track               | { address = "10.0.0.70", device = eth1, track = false }
             """)
-    void keepalivedsOptionsAreCarriedOver(String line, String expected) throws ConfigException {
+    void convertsAddressOptions(String line, String expected) throws ConfigException {
         KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", """
                 vrrp_instance VI_1 {
                   virtual_router_id 51

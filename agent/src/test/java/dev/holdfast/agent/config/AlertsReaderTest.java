@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the {@code alerts} section. The word {@code s3cret} marks text that must never appear in any output. */
 class AlertsReaderTest {
     private static HoldfastConfig load(String keys) throws ConfigException {
         return new HoconLoader(Map.of(), () -> "a")
@@ -24,47 +25,48 @@ class AlertsReaderTest {
 
     @ParameterizedTest
     @CsvSource({
-        "https://ntfy.sh/hush, null, NTFY",
-        "http://me:hush@ntfy.lan:8080/x, null, NTFY",
-        "https://push.lan/hush, ntfy, NTFY",
-        "https://hooks.slack.com/services/hush, null, SLACK",
-        "https://discord.com/api/webhooks/1/hush/slack, null, SLACK",
-        "http://[fd00::1]?token=hush, null, JSON",
-        "https://ntfy.sh/hush, json, JSON"
+        "https://ntfy.sh/s3cret, null, NTFY",
+        "http://me:s3cret@ntfy.lan:8080/x, null, NTFY",
+        "https://push.lan/s3cret, ntfy, NTFY",
+        "https://hooks.slack.com/services/s3cret, null, SLACK",
+        "https://discord.com/api/webhooks/1/s3cret/slack, null, SLACK",
+        "http://[fd00::1]?token=s3cret, null, JSON",
+        "https://ntfy.sh/s3cret, json, JSON"
     })
-    void theFormatFollowsTheUrl(String url, String format, AlertsConfig.Format expected) throws ConfigException {
+    void infersFormatFromUrlUnlessConfigured(String url, String format, AlertsConfig.Format expected)
+            throws ConfigException {
         HoldfastConfig config =
-                load("alerts { url = \"%s\", format = %s, command = /bin/echo hush }".formatted(url, format));
+                load("alerts { url = \"%s\", format = %s, command = /bin/echo s3cret }".formatted(url, format));
         assertThat(config.alerts().webhook().orElseThrow().format()).isEqualTo(expected);
-        assertThat(config.toString()).doesNotContain("hush");
+        assertThat(config.toString()).doesNotContain("s3cret");
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "alerts.url = \"ntfy.sh/hush\"",
-                "alerts.url = \"ftp://x/hush\"",
-                "alerts.url = \"https://x/hush hush\"",
-                "alerts.url = \"https://x:99999/hush\"",
-                "alerts.url = [\"https://x/hush\"]",
-                "alerts = \"https://x/hush\"",
-                "alerts.uri = \"https://x/hush\"",
-                "alerts.format = \"https://x/hush\"",
-                "alerts.command = \"https://x/hush\"",
-                "alerts { url \"https://x/hush\" }",
-                "alerts {\n\n\n\n url \"https://x/hush\"\n\n\n\n\n }",
-                "alerts.url = \"https://x/hush",
-                "alerts.url = x/hush?a=b"
+                "alerts.url = \"ntfy.sh/s3cret\"",
+                "alerts.url = \"ftp://x/s3cret\"",
+                "alerts.url = \"https://x/s3cret s3cret\"",
+                "alerts.url = \"https://x:99999/s3cret\"",
+                "alerts.url = [\"https://x/s3cret\"]",
+                "alerts = \"https://x/s3cret\"",
+                "alerts.uri = \"https://x/s3cret\"",
+                "alerts.format = \"https://x/s3cret\"",
+                "alerts.command = \"https://x/s3cret\"",
+                "alerts { url \"https://x/s3cret\" }",
+                "alerts {\n\n\n\n url \"https://x/s3cret\"\n\n\n\n\n }",
+                "alerts.url = \"https://x/s3cret",
+                "alerts.url = x/s3cret?a=b"
             })
-    void noErrorShowsTheUrl(String keys) {
+    void hidesUrlInErrorMessages(String keys) {
         assertThatThrownBy(() -> load(keys))
                 .isInstanceOfSatisfying(
                         ConfigException.class,
-                        e -> assertThat(e.faults().toString()).doesNotContain("hush"));
+                        e -> assertThat(e.faults().toString()).doesNotContain("s3cret"));
     }
 
     @Test
-    void missingQuotesAreNamed() {
+    void suggestsQuotesForUnquotedUrl() {
         assertThatThrownBy(() -> load("alerts { url = https://ntfy.sh/x }"))
                 .isInstanceOfSatisfying(
                         ConfigException.class,
@@ -73,8 +75,8 @@ class AlertsReaderTest {
 
     @ParameterizedTest
     @CsvSource({"rw-r--r--, true", "rw-------, false"})
-    void theFileWithTheUrlMustBePrivate(String mode, boolean warns, @TempDir Path folder) throws Exception {
-        Path included = Files.writeString(folder.resolve("alerts.conf"), "holdfast.alerts.url = \"https://x/hush\"");
+    void warnsIfFileWithUrlIsWorldReadable(String mode, boolean warns, @TempDir Path folder) throws Exception {
+        Path included = Files.writeString(folder.resolve("alerts.conf"), "holdfast.alerts.url = \"https://x/s3cret\"");
         Files.setPosixFilePermissions(included, PosixFilePermissions.fromString(mode));
         Path main = Files.writeString(folder.resolve("holdfast.conf"), "include \"alerts.conf\"");
         assertThat(ConfigLoader.load(main).warnings().stream()

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests the {@code announce} section, which configures gratuitous ARP and IPv6 neighbour advertisements. */
 class AnnounceReaderTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
@@ -56,27 +57,26 @@ class AnnounceReaderTest {
     }
 
     @Test
-    void everyKeyIsRead() throws ConfigException {
-        String all = """
+    void readsAllKeys() throws ConfigException {
+        String allKeys = """
                 repeat = 3, delay = 7s, lower-priority-repeat = 0, lower-priority-delay = 9s
                 refresh = 1m, refresh-repeat = 2, arp-interval = 1ms, na-interval = 2ms
                 """;
-        AnnounceSpec expected = new AnnounceSpec(
-                3,
-                Duration.ofSeconds(7),
-                Duration.ofMillis(100),
-                0,
-                Duration.ofSeconds(9),
-                Duration.ofMinutes(1),
-                2,
-                Duration.ofMillis(1),
-                Duration.ofMillis(2));
-        assertThat(announcements(all)).isEqualTo(expected);
+        assertThat(announcements(allKeys))
+                .returns(3, AnnounceSpec::repeat)
+                .returns(Duration.ofSeconds(7), AnnounceSpec::delay)
+                .returns(Duration.ofMillis(100), AnnounceSpec::spacing)
+                .returns(0, AnnounceSpec::lowerPriorityRepeat)
+                .returns(Duration.ofSeconds(9), AnnounceSpec::lowerPriorityDelay)
+                .returns(Duration.ofMinutes(1), AnnounceSpec::refresh)
+                .returns(2, AnnounceSpec::refreshRepeat)
+                .returns(Duration.ofMillis(1), AnnounceSpec::arpInterval)
+                .returns(Duration.ofMillis(2), AnnounceSpec::naInterval);
         assertThat(announcements("")).isEqualTo(AnnounceSpec.DEFAULT);
     }
 
     @Test
-    void anInstanceOverridesKeyByKeyAndARivalIsContradictedAsGlobalDefsSays() throws ConfigException {
+    void overridesGlobalSettingsKeyByKey() throws ConfigException {
         assertThat(imported("vrrp_garp_master_repeat 2\nvrrp_garp_master_delay 3", "garp_master_repeat 9"))
                 .returns(9, AnnounceSpec::repeat)
                 .returns(Duration.ofSeconds(3), AnnounceSpec::delay)
@@ -92,23 +92,13 @@ class AnnounceReaderTest {
             arp-interval = 11s | 0s..10s
             delay = 5 | a time with its unit
             """)
-    void whatIsOutOfRangeIsNamedWithWhatIsAccepted(String setting, String accepted) {
+    void reportsAcceptedRangeForInvalidValue(String setting, String accepted) {
         assertThatThrownBy(() -> load(setting)).hasMessageContaining(accepted);
     }
 
     @Test
-    void keepalivedsKeywordsAreCarriedOver() throws ConfigException {
-        AnnounceSpec expected = new AnnounceSpec(
-                2,
-                Duration.ofSeconds(10),
-                Duration.ofMillis(100),
-                0,
-                Duration.ofSeconds(11),
-                Duration.ofSeconds(60),
-                3,
-                Duration.ofMillis(500),
-                Duration.ofMillis(1));
-        assertThat(imported("""
+    void convertsGlobalAndInstanceKeywords() throws ConfigException {
+        AnnounceSpec fromGlobals = imported("""
                         vrrp_garp_master_repeat 2
                         vrrp_garp_master_delay 10
                         vrrp_garp_lower_prio_repeat 0
@@ -117,8 +107,8 @@ class AnnounceReaderTest {
                         vrrp_garp_master_refresh_repeat 3
                         vrrp_garp_interval 0.5
                         vrrp_gna_interval 0.001
-                        """, "")).isEqualTo(expected);
-        assertThat(imported("""
+                        """, "");
+        AnnounceSpec fromInstance = imported("""
                         vrrp_garp_interval 0.5
                         vrrp_gna_interval 0.001
                         """, """
@@ -128,11 +118,23 @@ class AnnounceReaderTest {
                         garp_lower_prio_delay 11
                         garp_master_refresh 60
                         garp_master_refresh_repeat 3
-                        """)).isEqualTo(expected);
+                        """);
+
+        assertThat(fromGlobals)
+                .returns(2, AnnounceSpec::repeat)
+                .returns(Duration.ofSeconds(10), AnnounceSpec::delay)
+                .returns(Duration.ofMillis(100), AnnounceSpec::spacing)
+                .returns(0, AnnounceSpec::lowerPriorityRepeat)
+                .returns(Duration.ofSeconds(11), AnnounceSpec::lowerPriorityDelay)
+                .returns(Duration.ofSeconds(60), AnnounceSpec::refresh)
+                .returns(3, AnnounceSpec::refreshRepeat)
+                .returns(Duration.ofMillis(500), AnnounceSpec::arpInterval)
+                .returns(Duration.ofMillis(1), AnnounceSpec::naInterval);
+        assertThat(fromInstance).isEqualTo(fromGlobals);
     }
 
     @Test
-    void minGarpSaysItOnceUnlessSomethingElseIsSaid() throws ConfigException {
+    void announcesOnceWithMinGarpUnlessOverridden() throws ConfigException {
         assertThat(imported("vrrp_min_garp", ""))
                 .returns(1, AnnounceSpec::repeat)
                 .returns(Duration.ZERO, AnnounceSpec::delay)
@@ -143,7 +145,7 @@ class AnnounceReaderTest {
     }
 
     @Test
-    void anExtraInterfaceIsServedByTheRefresh() throws ConfigException {
+    void convertsGarpExtraIfToRefresh() throws ConfigException {
         assertThat(imported("", "garp_extra_if all 100")).returns(Duration.ofSeconds(100), AnnounceSpec::refresh);
         assertThat(imported("vrrp_garp_extra_if 100", "")).returns(Duration.ofSeconds(100), AnnounceSpec::refresh);
         assertThat(imported("", "garp_master_refresh 60\ngarp_extra_if 100"))
@@ -152,7 +154,8 @@ class AnnounceReaderTest {
     }
 
     @Test
-    void aGarpGroupGivesItsIntervalsToTheInstancesOnItsInterface() throws ConfigException {
+    void appliesGarpGroupIntervalsToInstancesOnItsInterface() throws ConfigException {
+        // The text is inserted into global_defs, so it closes that block first and leaves its own last block open.
         String groups = """
                 }
                 garp_group {

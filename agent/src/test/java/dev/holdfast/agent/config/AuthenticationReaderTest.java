@@ -24,7 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Keys of signed adverts: where they come from, and what is said of a wrong one. */
+/**
+ * Tests how the HMAC keys that sign VRRP packets are read from the configuration, from files and from systemd
+ * credentials. The temporary directory also serves as the credentials directory.
+ */
 class AuthenticationReaderTest {
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
 
@@ -50,24 +53,25 @@ class AuthenticationReaderTest {
                 .faults();
     }
 
-    private Path file(String name, String text, String permissions) throws IOException {
+    private Path writeFile(String name, String text, String permissions) throws IOException {
         Path file = Files.writeString(folder.resolve(name), text);
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
     }
 
     @Test
-    void keysAreEnoughToSign() throws ConfigException {
+    void enablesHmacWhenOnlyKeysAreGiven() throws ConfigException {
         InstanceSpec spec = load("keys { 7 { secret = \"" + SECRET + "\" } }");
 
         assertThat(spec.authentication()).isEqualTo(new Authentication.None());
+        // The default time window of 9 seconds is three advert intervals.
         assertThat(spec.hmac()).contains(new HmacSettings(List.of(HmacKey.parse(7, SECRET)), 7, HmacMode.ENFORCE, 9));
         assertThat(spec.toString()).doesNotContain(SECRET);
     }
 
     @Test
-    void everyKeyArrives() throws Exception {
-        Path key = file("two", "hex:" + "2a".repeat(32) + "\n", "rw-------");
-        file("three", SECRET + "\n", "r--r-----");
+    void readsKeysFromAllSources() throws Exception {
+        Path key = writeFile("two", "hex:" + "2a".repeat(32) + "\n", "rw-------");
+        writeFile("three", SECRET + "\n", "r--r-----");
 
         InstanceSpec spec = load("""
                 type = hmac, mode = receive-only, anti-replay = monotonic, active-key = 2
@@ -91,7 +95,7 @@ class AuthenticationReaderTest {
         "file = /no-such-key, keys.1.file, /no-such-key can't be read here",
         "credential = none, keys.1.credential, LoadCredential=NAME:PATH"
     })
-    void aJudgementCanDoWithoutAKeyThatIsElsewhere(String source, String key, String text) throws ConfigException {
+    void onlyWarnsAboutUnreadableKeyWhenValidating(String source, String key, String text) throws ConfigException {
         HoconLoader loader = new HoconLoader(Map.of(), () -> "host").forCheck();
         LoadedConfig loaded = loader.load("f.conf", """
                 holdfast.vrrp.instances.VI_1 {
@@ -126,7 +130,7 @@ class AuthenticationReaderTest {
             keys { 1 { secret = "%1$s" } }, time-window = 301s | time-window | OUT_OF_RANGE | 5m
             keys { 1 { secret = "%1$s" } }, mode = strict | mode        | OUT_OF_RANGE       | receive-only
             """)
-    void whatIsWrongIsNamed(String lines, String key, FaultReason reason, String accepted) {
+    void reportsInvalidSettingWithoutRevealingKey(String lines, String key, FaultReason reason, String accepted) {
         assertThat(faults(lines.formatted(SECRET))).singleElement().satisfies(fault -> {
             assertThat(fault.key()).isEqualTo("holdfast.vrrp.instances.VI_1.authentication." + key);
             assertThat(fault.reason()).isEqualTo(reason);
@@ -137,8 +141,8 @@ class AuthenticationReaderTest {
 
     @ParameterizedTest
     @CsvSource({"rw-r-----", "rw----r--", "rw--w----", "rw-----w-"})
-    void aKeyThatOthersCanReadOrChangeIsRefused(String permissions) throws IOException {
-        Path key = file("open", SECRET, permissions);
+    void rejectsKeyFileAccessibleToOtherUsers(String permissions) throws IOException {
+        Path key = writeFile("open", SECRET, permissions);
 
         assertThat(faults("keys { 1 { file = \"" + key + "\" } }"))
                 .singleElement()
@@ -149,14 +153,20 @@ class AuthenticationReaderTest {
     }
 
     @Test
-    void auth_hmacOfKeepalivedIsCarriedOver() throws Exception {
-        Path key = file("key", "hex:" + "07".repeat(64), "rw-------");
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", """
+    void convertsAuthHmacBlockAndDropsPassword() throws Exception {
+        Path key = writeFile("key", "hex:" + "07".repeat(64), "rw-------");
+        KeepalivedImporter.Imported imported =
+                KeepalivedImporter.importText("k.conf", """
                 vrrp_instance VI_1 {
                     interface eth0
                     virtual_router_id 51
-                    virtual_ipaddress { 10.0.0.70/24 }
-                    authentication { auth_type PASS; auth_pass 12345678 }
+                    virtual_ipaddress {
+                      10.0.0.70/24
+                    }
+                    authentication {
+                      auth_type PASS
+                      auth_pass 12345678
+                    }
                     auth_hmac {
                         key 1 %s
                         key 2 file:%s
@@ -167,10 +177,7 @@ class AuthenticationReaderTest {
                         colour %s
                     }
                 }
-                """.replace("{ 10", "{\n10")
-                .replace("24 }", "24\n}")
-                .replace("{ auth_type PASS; auth_pass 12345678 }", "{\nauth_type PASS\nauth_pass 12345678\n}")
-                .formatted(SECRET, key, SECRET));
+                """.formatted(SECRET, key, SECRET));
 
         HmacSettings hmac = new HoconLoader(Map.of(), () -> "host")
                 .load("f.conf", imported.hocon())

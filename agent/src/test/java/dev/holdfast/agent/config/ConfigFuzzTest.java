@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Whatever a configuration file holds, in either notation: it loads, or it is refused with faults that say where, and both in
- * bounded time.
+ * Fuzzes the keepalived importer and the HOCON loader with Jazzer. Any input must either load or be rejected
+ * with errors that name the file, within the time limit. The sample configurations are the seed corpus.
  */
 @Tag("fuzz")
 @Timeout(60)
@@ -31,11 +31,11 @@ class ConfigFuzzTest {
     @TempDir
     private static Path folder;
 
-    private static Stream<byte[]> files(String folder, String suffix) throws IOException {
+    private static Stream<byte[]> readSamples(String folder, String suffix) throws IOException {
         List<byte[]> files = new ArrayList<>();
-        try (Stream<Path> found = Files.list(Path.of("src/test/resources", folder))) {
+        try (Stream<Path> paths = Files.list(Path.of("src/test/resources", folder))) {
             for (Path file :
-                    found.filter(f -> f.toString().endsWith(suffix)).sorted().toList()) {
+                    paths.filter(f -> f.toString().endsWith(suffix)).sorted().toList()) {
                 files.add(Files.readAllBytes(file));
             }
         }
@@ -43,7 +43,7 @@ class ConfigFuzzTest {
     }
 
     static Stream<byte[]> keepalivedConfs() throws IOException {
-        return files("keepalived", ".conf");
+        return readSamples("keepalived", ".conf");
     }
 
     @MethodSource("keepalivedConfs")
@@ -54,15 +54,15 @@ class ConfigFuzzTest {
         try {
             imported = KeepalivedImporter.importText("k.conf", text);
         } catch (ConfigException e) {
-            assertSaysWhere(e, "k.conf");
+            assertFaultsNameFile(e, "k.conf");
             return;
         }
         assertThat(imported.warnings())
                 .allSatisfy(warning -> assertThat(warning.toString()).doesNotContain("\n"));
-        loads(imported.hocon());
+        assertLoads(imported.hocon());
     }
 
-    private static void loads(String hocon) {
+    private static void assertLoads(String hocon) {
         try {
             LOADER.load("imported", hocon);
         } catch (ConfigException e) {
@@ -71,7 +71,7 @@ class ConfigFuzzTest {
     }
 
     static Stream<byte[]> hocons() throws IOException {
-        return Stream.concat(files("config", ".conf"), files("keepalived/golden", ".hocon"));
+        return Stream.concat(readSamples("config", ".conf"), readSamples("keepalived/golden", ".hocon"));
     }
 
     @MethodSource("hocons")
@@ -83,11 +83,11 @@ class ConfigFuzzTest {
             assertThat(loaded.warnings())
                     .allSatisfy(warning -> assertThat(warning.position().file()).isEqualTo("h.conf"));
         } catch (ConfigException e) {
-            assertSaysWhere(e, "h.conf");
+            assertFaultsNameFile(e, "h.conf");
         }
     }
 
-    private static void assertSaysWhere(ConfigException e, String file) {
+    private static void assertFaultsNameFile(ConfigException e, String file) {
         assertThat(e.faults()).isNotEmpty();
         for (ConfigFault fault : e.faults()) {
             assertThat(fault.position().file()).isEqualTo(file);
@@ -96,14 +96,15 @@ class ConfigFuzzTest {
         }
     }
 
-    /** Files of one folder that include each other by patterns, define variables by each other and use them. */
+    /** Generates four files that include each other through glob patterns and define mutually recursive variables. */
     @FuzzTest
-    void filesThatIncludeEachOtherAreReadInBoundedTime(FuzzedDataProvider data) {
+    void terminatesOnMutuallyIncludingFiles(FuzzedDataProvider data) {
         for (int file = 0; file < 4; file++) {
-            write(folder.resolve(file + ".conf"), Statements.lines(data));
+            write(folder.resolve(file + ".conf"), LineGenerator.lines(data));
         }
         try {
-            loads(KeepalivedImporter.importFile(folder.resolve("0.conf"), "a").hocon());
+            assertLoads(
+                    KeepalivedImporter.importFile(folder.resolve("0.conf"), "a").hocon());
         } catch (ConfigException e) {
             assertThat(e.faults()).isNotEmpty();
             assertThat(e.faults())
@@ -120,9 +121,9 @@ class ConfigFuzzTest {
         }
     }
 
-    /** Lines of a keepalived.conf that lead elsewhere. */
-    private static final class Statements {
-        private static final String[] NAMES = {"$A", "$B", "${A}", "${B}", "${_PWD}", "${_INSTANCE}"};
+    /** Generates keepalived.conf lines that are rich in includes, variables and host conditions. */
+    private static final class LineGenerator {
+        private static final String[] VARIABLES = {"$A", "$B", "${A}", "${B}", "${_PWD}", "${_INSTANCE}"};
         private static final String[] KEYWORDS = {
             "include",
             "includer",
@@ -134,10 +135,10 @@ class ConfigFuzzTest {
             "vrrp_script",
             "priority"
         };
-        private static final String[] PATTERNS = {
+        private static final String[] GLOB_FRAGMENTS = {
             "*", "?", ".conf", "0", "1", "2", "3", "[0-3]", "[!0]", "{", "}", ",", "{0,1,2,3}", "{,}", "./", "\""
         };
-        private static final String[] ENDS = {"\n", "\n", "\n", " \\\n", "\n\n", " {\n", "}\n"};
+        private static final String[] LINE_ENDINGS = {"\n", "\n", "\n", " \\\n", "\n\n", " {\n", "}\n"};
 
         static String lines(FuzzedDataProvider data) {
             StringBuilder text = new StringBuilder();
@@ -151,10 +152,10 @@ class ConfigFuzzTest {
                 }
                 int words = data.consumeInt(0, 12);
                 for (int word = 0; word < words; word++) {
-                    text.append(data.pickValue(data.consumeBoolean() ? NAMES : PATTERNS));
+                    text.append(data.pickValue(data.consumeBoolean() ? VARIABLES : GLOB_FRAGMENTS));
                     text.append(data.consumeBoolean() ? " " : "");
                 }
-                text.append(data.pickValue(ENDS));
+                text.append(data.pickValue(LINE_ENDINGS));
             }
             return text.toString();
         }

@@ -11,6 +11,8 @@ import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,10 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests the warnings about interfaces, addresses, users and scripts that a host lacks, using a fake host. */
 class ConfigHostChecksTest {
-    /** A keepalived.conf has its own words. */
     @Test
-    void theLinesOfAKeepalivedConfAreNamedByItsKeywords(@TempDir Path folder) throws Exception {
+    void namesKeepalivedKeywordsInHostWarnings(@TempDir Path folder) throws Exception {
         Path file = Files.writeString(folder.resolve("k.conf"), """
                 vrrp_instance VI_1 {
                   interface nosuch0
@@ -38,6 +40,7 @@ class ConfigHostChecksTest {
         assertThat(ConfigLoader.isKeepalived(file)).isTrue();
     }
 
+    private static final User ORDINARY_USER = new User(1000, 1000);
     private static final String CONFIG = """
             holdfast {
               vrrp.instances.VI_1 {
@@ -57,14 +60,58 @@ class ConfigHostChecksTest {
             }
             """;
 
-    /** A host that has what is named. */
-    private record FakeHost(
-            Set<String> interfaces,
-            Set<String> addresses,
-            Set<String> users,
-            Map<Path, String> programs,
-            Set<Path> data)
-            implements Host {
+    /** A host that has only the root user until a test adds more. */
+    private static final class FakeHost implements Host {
+        private final Set<String> interfaces = new HashSet<>();
+        private final Map<String, String> bridgeByPort = new HashMap<>();
+        private final Set<String> addresses = new HashSet<>();
+        private final Map<String, User> users = new HashMap<>(Map.of("root", new User(0, 0)));
+        private final Set<Path> files = new HashSet<>();
+        private final Set<Path> directories = new HashSet<>();
+        private final Set<Path> programs = new HashSet<>();
+        private final Set<Path> unsafePrograms = new HashSet<>();
+
+        FakeHost withInterfaces(String... names) {
+            interfaces.addAll(List.of(names));
+            return this;
+        }
+
+        FakeHost withBridgePort(String bridge, String port) {
+            bridgeByPort.put(port, bridge);
+            return withInterfaces(port);
+        }
+
+        FakeHost withAddress(String address) {
+            addresses.add(address);
+            return this;
+        }
+
+        FakeHost withUser(String name, User user) {
+            users.put(name, user);
+            return this;
+        }
+
+        FakeHost withFile(String path) {
+            files.add(Path.of(path));
+            return this;
+        }
+
+        FakeHost withDirectory(String path) {
+            directories.add(Path.of(path));
+            return this;
+        }
+
+        FakeHost withProgram(String path) {
+            programs.add(Path.of(path));
+            return withFile(path);
+        }
+
+        /** Adds a program that the user ann can change. */
+        FakeHost withUnsafeProgram(String path) {
+            unsafePrograms.add(Path.of(path));
+            return withProgram(path);
+        }
+
         @Override
         public boolean hasInterface(String name) {
             return interfaces.contains(name);
@@ -72,7 +119,7 @@ class ConfigHostChecksTest {
 
         @Override
         public Optional<String> masterOf(String interfaceName) {
-            return interfaceName.startsWith("port") ? Optional.of("br0") : Optional.empty();
+            return Optional.ofNullable(bridgeByPort.get(interfaceName));
         }
 
         @Override
@@ -82,69 +129,64 @@ class ConfigHostChecksTest {
 
         @Override
         public Optional<User> user(String name) {
-            if (name.equals("root")) {
-                return Optional.of(new User(0, 0));
-            }
-            return Optional.of(name)
-                    .filter(users::contains)
-                    .map(_ -> new User(name.equals("toor") ? 0 : 5, name.endsWith(":root") ? 0 : 5));
+            return Optional.ofNullable(users.get(name));
         }
 
         @Override
         public boolean hasFile(Path path) {
-            return programs.containsKey(path) || data.contains(path);
+            return files.contains(path);
         }
 
         @Override
         public boolean hasDirectory(Path path) {
-            return path.equals(Path.of("/etc/holdfast/notify.d"));
+            return directories.contains(path);
         }
 
         @Override
         public boolean canExecute(Path path) {
-            return programs.containsKey(path);
+            return programs.contains(path);
         }
 
         @Override
         public Optional<UnsafeScriptPath> findUnsafePath(Command command) {
-            return command.program().endsWith("open.sh")
-                    ? Optional.of(new UnsafeScriptPath(
-                            command.program(), ScriptWritePolicy.GROUP, "the user ann can change it", "chown root it"))
-                    : Optional.empty();
+            if (!unsafePrograms.contains(command.program())) {
+                return Optional.empty();
+            }
+            return Optional.of(new UnsafeScriptPath(
+                    command.program(), ScriptWritePolicy.GROUP, "the user ann can change it", "chown root it"));
         }
     }
 
-    private static LoadedConfig loaded() throws ConfigException {
+    private static LoadedConfig loadConfig() throws ConfigException {
         return new HoconLoader(Map.of(), () -> "h").load("test.conf", CONFIG);
     }
 
     @Test
-    void aHostThatHasEverythingIsNotWarnedAbout() throws ConfigException {
-        Host host = new FakeHost(
-                Set.of("eth0", "eth1"),
-                Set.of("10.0.0.60"),
-                Set.of("checker"),
-                Map.of(Path.of("/bin/sh"), "", Path.of("/etc/holdfast/notify.sh"), "#!/bin/sh"),
-                Set.of());
+    void doesNotWarnIfHostHasEverything() throws ConfigException {
+        Host host = new FakeHost()
+                .withInterfaces("eth0", "eth1")
+                .withAddress("10.0.0.60")
+                .withUser("checker", ORDINARY_USER)
+                .withProgram("/bin/sh")
+                .withProgram("/etc/holdfast/notify.sh");
 
-        assertThat(ConfigHostChecks.of(loaded(), host)).isEmpty();
+        assertThat(ConfigHostChecks.of(loadConfig(), host)).isEmpty();
     }
 
-    /** The agent refuses such a script, so the check must warn of it. */
     @ParameterizedTest
-    @CsvSource({"toor, true", "checker:root, true", "checker, false"})
-    void aUserWithTheIdOrGroupOfRootCountsAsRoot(String user, boolean warned) throws ConfigException {
-        Host host = new FakeHost(Set.of("eth0", "eth1"), Set.of("10.0.0.60"), Set.of(user), Map.of(), Set.of());
+    @CsvSource({"toor, 0, 1000, true", "checker:root, 1000, 0, true", "checker, 1000, 1000, false"})
+    void treatsUserWithUidOrGidZeroAsRoot(String user, int uid, int gid, boolean warned) throws ConfigException {
+        Host host = new FakeHost().withUser(user, new User(uid, gid)).withUnsafeProgram("/opt/open.sh");
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "h")
                 .load("test.conf", CONFIG.replace("/bin/sh", "/opt/open.sh").replace("checker", '"' + user + '"'));
 
         assertThat(ConfigHostChecks.of(loaded, host).stream()
-                        .anyMatch(one -> one.text().contains("chown root it")))
+                        .anyMatch(warning -> warning.text().contains("chown root it")))
                 .isEqualTo(warned);
     }
 
     @Test
-    void aPortOfABridgeHasNoAddressesAndTheBridgeIsNamed() throws ConfigException {
+    void suggestsBridgeInsteadOfItsPort() throws ConfigException {
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "h").load("test.conf", """
                 holdfast.swarm.enabled = false
                 holdfast.vrrp.instances.VI_1 {
@@ -157,7 +199,10 @@ class ConfigHostChecksTest {
                   track.interfaces = [port0]
                 }
                 """);
-        Host host = new FakeHost(Set.of("port0", "port1", "eth0"), Set.of(), Set.of(), Map.of(), Set.of());
+        Host host = new FakeHost()
+                .withInterfaces("eth0")
+                .withBridgePort("br0", "port0")
+                .withBridgePort("br0", "port1");
 
         assertThat(ConfigHostChecks.permanentWarnings(loaded, host))
                 .hasSize(2)
@@ -170,10 +215,10 @@ class ConfigHostChecksTest {
     }
 
     @Test
-    void whatTheHostLacksIsAWarningWithItsLine() throws ConfigException {
-        Host host = new FakeHost(Set.of(), Set.of(), Set.of(), Map.of(), Set.of(Path.of("/etc/holdfast/notify.sh")));
+    void warnsAboutEachMissingResourceWithItsLine() throws ConfigException {
+        Host host = new FakeHost().withFile("/etc/holdfast/notify.sh");
 
-        assertThat(ConfigHostChecks.of(loaded(), host))
+        assertThat(ConfigHostChecks.of(loadConfig(), host))
                 .extracting(warning -> warning.position().line() + " " + warning.reason())
                 .containsExactly(
                         "3 INTERFACE_MISSING",
@@ -186,7 +231,7 @@ class ConfigHostChecksTest {
     }
 
     @Test
-    void aDirectoryOfHooksIsNoMissingScript() throws ConfigException {
+    void acceptsExistingDirectoryAsHook() throws ConfigException {
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "this-host").load("test.conf", """
                 holdfast.vrrp.instances.VI_1 {
                   interface = eth0
@@ -195,7 +240,7 @@ class ConfigHostChecksTest {
                   notify { any = [/etc/holdfast/notify.d], master = [/etc/holdfast/other.d] }
                 }
                 """);
-        Host host = new FakeHost(Set.of("eth0"), Set.of(), Set.of(), Map.of(), Set.of());
+        Host host = new FakeHost().withInterfaces("eth0").withDirectory("/etc/holdfast/notify.d");
 
         assertThat(ConfigHostChecks.of(loaded, host))
                 .extracting(ConfigWarning::key)
@@ -210,7 +255,8 @@ class ConfigHostChecksTest {
             script-writers = root  | { command = /bin/open.sh, user = ann }   |
             script-writers = root  | { command = /bin/open.sh, user = bob }   | this host has no user bob
             """)
-    void whoCanChangeWhatRunsAsRootIsNamed(String writers, String hook, String expected) throws ConfigException {
+    void warnsIfOtherUserCanChangeScriptThatRunsAsRoot(String writers, String hook, String expected)
+            throws ConfigException {
         LoadedConfig loaded =
                 new HoconLoader(Map.of(), () -> "this-host").load("test.conf", """
                 holdfast.vrrp.%s
@@ -221,8 +267,10 @@ class ConfigHostChecksTest {
                   notify.any = [%s]
                 }
                 """.formatted(writers, hook));
-        Host host = new FakeHost(
-                Set.of("eth0"), Set.of(), Set.of("ann", "root"), Map.of(Path.of("/bin/open.sh"), ""), Set.of());
+        Host host = new FakeHost()
+                .withInterfaces("eth0")
+                .withUser("ann", ORDINARY_USER)
+                .withUnsafeProgram("/bin/open.sh");
 
         assertThat(ConfigHostChecks.of(loaded, host))
                 .extracting(ConfigWarning::text)
@@ -230,7 +278,7 @@ class ConfigHostChecksTest {
     }
 
     @Test
-    void thisHostHasALoopbackAndAShellAndRoot() {
+    void queriesRealHost() {
         Host host = Host.ofThisHost();
 
         assertThat(host.hasInterface("lo")).isTrue();

@@ -20,38 +20,45 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Every value and setting that the documents name is accepted. DocumentationTest loads their whole files. */
+/**
+ * Checks the tables of docs/reference/configuration.md against the loader: both have the same keys and defaults,
+ * and the loader accepts every documented value. A table's header names its section, and each row has the form
+ * {@code | `key` | `default` | description |}.
+ */
 class DocumentedValuesTest {
-    private static final Pattern CODE = Pattern.compile("`([^`\n]+)`");
+    private static final Pattern CODE_SPAN = Pattern.compile("`([^`\n]+)`");
+    /** Matches a range of values such as {@code 1s..1h}, but not a length such as "1..15 characters". */
     private static final Pattern RANGE = Pattern.compile(
             "(?<![\\w`.-])(-?\\d+[a-z]*\\.\\.\\d+(?:\\.\\d+)?[a-z]*)\\b(?! (?:characters|bytes|hexadecimal))");
+
     private static final Pattern LITERAL = Pattern.compile("[a-z][a-z-]*|[-\\d\"\\[{].*");
     private static final Pattern SETTING = Pattern.compile("[a-z][\\w.-]* (= |\\{ ).*");
     private static final Pattern PLACEHOLDER = Pattern.compile("\\.\\.\\.|\\b(ADDRESS|VRID|PORT|PATH)\\b");
 
-    /** keepalived's keywords and the kernel's settings have an underscore; our keys don't. */
-    private static final Pattern FOREIGN = Pattern.compile("[a-z]_[a-z]|^(ifconfig|systemctl)$");
+    /** Matches names from keepalived, the kernel or other programs. Holdfast's keys have no underscores. */
+    private static final Pattern FOREIGN_NAME = Pattern.compile("[a-z]_[a-z]|^(ifconfig|systemctl)$");
 
-    /** Parts of a row that name no value of its own key. */
-    private static final Pattern OF_OTHER_KEYS = Pattern.compile("\\bport \\d\\S+|\\b(priority|for) `[^`]+`");
+    /** Matches phrases in a row whose values belong to a different key. */
+    private static final Pattern CROSS_REFERENCE = Pattern.compile("\\bport \\d\\S+|\\b(priority|for) `[^`]+`");
 
-    /** Blocks that the page explains by another block, or in a sentence. */
-    private static final Pattern LIKE_ANOTHER =
+    /** Matches the keys that are documented in prose, or by reference to another table, and so have no row. */
+    private static final Pattern KEY_WITHOUT_ROW =
             Pattern.compile("groups\\.NAME\\.\\w+\\.|(excluded-addresses|other-secrets|(track|notify)\\.[\\w-]+)\\[]");
 
-    private static final Pattern DEFAULT = Pattern.compile(" `([^`]+)` \\|");
+    private static final Pattern DEFAULT_CELL = Pattern.compile(" `([^`]+)` \\|");
 
-    /** One value alone may lack the keys that go with it. */
-    private static final Set<FaultReason> OF_CONTEXT =
+    /** The faults to ignore, because they only arise from testing one key without its related keys. */
+    private static final Set<FaultReason> CONTEXT_FAULTS =
             Set.of(FaultReason.MISSING, FaultReason.CONFLICT, FaultReason.DANGLING_REFERENCE);
 
-    private static final String BASE = """
+    /** A valid configuration with one entry, named x, in each section whose names the user chooses. */
+    private static final String BASE_CONFIG = """
             holdfast.vrrp.instances.x { interface = eth0, virtual-router-id = 1, addresses = ["10.0.0.70/24"] }
             holdfast.vrrp.checks.x.http = "http://localhost/"
             holdfast.vrrp { scripts.x.command = /bin/true, files.x.file = /x, processes.x.process = x, groups.x.members = [x] }
             """;
 
-    /** A key in a table of configuration.md, and the rest of its line. */
+    /** One documented key; {@code text} is the rest of its table row. */
     private record Row(String section, String key, String text) {
         String path() {
             return section + "." + key;
@@ -60,77 +67,87 @@ class DocumentedValuesTest {
 
     private static final List<Row> ROWS = new ArrayList<>();
 
-    /** The head of a table names the blocks that have its keys. */
     @BeforeAll
     static void readTables() throws IOException {
         List<String> sections = List.of();
         for (String line : Files.readAllLines(Path.of("../docs/reference/configuration.md"))) {
             if (line.startsWith("| in `")) {
-                sections = all(CODE, line)
-                        .map(name -> name.equals("holdfast")
-                                ? name
-                                : "holdfast." + name.replace("INSTANCE", "vrrp.instances.NAME"))
+                sections = findAll(CODE_SPAN, line)
+                        .map(DocumentedValuesTest::toFullPath)
                         .toList();
             } else if (line.startsWith("| `")) {
                 String[] cells = line.split(" \\|", 2);
-                String text = OF_OTHER_KEYS.matcher(cells[1]).replaceAll("");
+                String text = CROSS_REFERENCE.matcher(cells[1]).replaceAll("");
                 for (String section : sections) {
-                    all(CODE, cells[0]).forEach(key -> ROWS.add(new Row(section, key, text)));
+                    findAll(CODE_SPAN, cells[0]).forEach(key -> ROWS.add(new Row(section, key, text)));
                 }
             }
         }
     }
 
+    private static String toFullPath(String documentedSection) {
+        if (documentedSection.equals("holdfast")) {
+            return documentedSection;
+        }
+        return "holdfast." + documentedSection.replace("INSTANCE", "vrrp.instances.NAME");
+    }
+
     @Test
-    void everyKeyIsDocumentedAndEveryDocumentedKeyExists() {
+    void documentsExactlyTheAcceptedKeys() {
         List<String> documented = ROWS.stream().map(Row::path).toList();
         assertThat(documented).doesNotHaveDuplicates();
-        List<String> accepted = keysUnder("holdfast").toList();
+        List<String> accepted = discoverKeys("holdfast").toList();
         assertThat(accepted).containsAll(documented);
         assertThat(accepted)
-                .filteredOn(key -> !LIKE_ANOTHER.matcher(key).find())
+                .filteredOn(key -> !KEY_WITHOUT_ROW.matcher(key).find())
                 .filteredOn(key -> documented.stream().noneMatch(path -> (path + ".").startsWith(key + ".")))
                 .as("keys without a row in docs/reference/configuration.md")
                 .isEmpty();
     }
 
-    /** The refusal of a key that does not exist lists those that do. */
-    private static Stream<String> keysUnder(String path) {
+    /**
+     * Discovers the accepted keys recursively. The error for an unknown key lists the valid keys of its section, so
+     * this method provokes that error, treating the path as an object, a map of named objects and a list in turn.
+     */
+    private static Stream<String> discoverKeys(String path) {
         for (String block : List.of(path, path + ".NAME", path + ".ID", path + "[]")) {
-            Optional<ConfigFault> unknown = allFaults(line(block, "no-such-key = 1")).stream()
+            Optional<ConfigFault> unknown = allFaults(toHocon(block, "no-such-key = 1")).stream()
                     .filter(fault -> fault.reason() == FaultReason.UNKNOWN_KEY
                             && fault.key().endsWith(".no-such-key"))
                     .findFirst();
             if (unknown.isPresent() && !block.endsWith("keys.NAME")) {
-                return Stream.of(unknown.get().accepted().split(", "))
-                        .map(key -> block + "." + key)
-                        .flatMap(key ->
-                                block.endsWith("[]") ? Stream.of(key) : Stream.concat(Stream.of(key), keysUnder(key)));
+                Stream<String> keys =
+                        Stream.of(unknown.get().accepted().split(", ")).map(key -> block + "." + key);
+                if (block.endsWith("[]")) {
+                    return keys;
+                }
+                return keys.flatMap(key -> Stream.concat(Stream.of(key), discoverKeys(key)));
             }
         }
         return Stream.empty();
     }
 
     @Test
-    void settingTheDocumentedDefaultChangesNothing() throws ConfigException {
-        int tried = 0;
+    void usesDocumentedDefaults() throws ConfigException {
+        int checkedCount = 0;
         for (Row row : ROWS) {
-            Matcher value = DEFAULT.matcher(row.text());
+            Matcher value = DEFAULT_CELL.matcher(row.text());
             if (value.lookingAt()) {
-                tried++;
+                checkedCount++;
+                // Authentication settings have no effect without a key.
                 String context = row.section().endsWith("authentication")
-                        ? line(row.section(), "keys.1.secret = " + "k".repeat(32))
+                        ? toHocon(row.section(), "keys.1.secret = " + "k".repeat(32))
                         : "";
-                assertThat(values(context + line(row.section(), row.key() + " = " + value.group(1))))
+                assertThat(loadSettings(context + toHocon(row.section(), row.key() + " = " + value.group(1))))
                         .as(row.path())
-                        .isEqualTo(values(context + line(row.section(), "")));
+                        .isEqualTo(loadSettings(context + toHocon(row.section(), "")));
             }
         }
-        assertThat(tried).isGreaterThan(70);
+        assertThat(checkedCount).isGreaterThan(70);
     }
 
-    /** Leaves out which keys were written: even a written default overrides the cluster's setting. */
-    private List<Object> values(String keys) throws ConfigException {
+    /** Returns the loaded settings without {@link HoldfastConfig#local()}, which records whether a key was written. */
+    private List<Object> loadSettings(String keys) throws ConfigException {
         HoldfastConfig config = load(keys).config();
         return List.of(
                 config.node(),
@@ -143,38 +160,39 @@ class DocumentedValuesTest {
     }
 
     @Test
-    void everyDefaultEveryChoiceAndBothEndsOfEveryRangeAreAccepted() {
+    void acceptsDocumentedValuesAndRangeLimits() {
         Set<String> keys = ROWS.stream().map(Row::key).collect(Collectors.toSet());
-        List<String> refused = new ArrayList<>();
-        int tried = 0;
+        List<String> errors = new ArrayList<>();
+        int checkedCount = 0;
         for (Row row : ROWS) {
             assertThat(faults(row.section(), row.key() + " = [[{}]]"))
                     .as("nonsense for %s", row)
                     .isNotEmpty();
-            // A word that is also a key refers to that key.
-            Stream<String> named =
-                    all(CODE, row.text()).filter(LITERAL.asMatchPredicate()).filter(word -> !keys.contains(word));
-            Stream<String> ends = all(RANGE, row.text()).flatMap(range -> Stream.of(range.split("\\.\\.")));
-            for (String value : Stream.concat(named, ends)
-                    .filter(DocumentedValuesTest::isOurs)
+            // A word that is the name of a key is a cross-reference, not a value.
+            Stream<String> literals = findAll(CODE_SPAN, row.text())
+                    .filter(LITERAL.asMatchPredicate())
+                    .filter(word -> !keys.contains(word));
+            Stream<String> rangeLimits = findAll(RANGE, row.text()).flatMap(range -> Stream.of(range.split("\\.\\.")));
+            for (String value : Stream.concat(literals, rangeLimits)
+                    .filter(DocumentedValuesTest::isLiteralHoldfastSyntax)
                     .distinct()
                     .toList()) {
-                tried++;
+                checkedCount++;
                 List<String> faults = faults(row.section(), row.key() + " = " + value);
-                boolean isItem = !value.startsWith("[")
+                boolean isValidListItem = !value.startsWith("[")
                         && faults(row.section(), row.key() + " = [" + value + "]")
                                 .isEmpty();
-                if (!isItem) {
-                    refused.addAll(faults);
+                if (!isValidListItem) {
+                    errors.addAll(faults);
                 }
             }
         }
-        assertThat(tried).isGreaterThan(200);
-        assertThat(refused).isEmpty();
+        assertThat(checkedCount).isGreaterThan(200);
+        assertThat(errors).isEmpty();
     }
 
     @Test
-    void everySettingInASentenceIsAcceptedInSomeSection() throws IOException {
+    void acceptsSettingsQuotedInProse() throws IOException {
         StringBuilder text = new StringBuilder(Files.readString(Path.of("../README.md")));
         try (Stream<Path> files = Files.walk(Path.of("../docs"))) {
             for (Path page :
@@ -187,9 +205,9 @@ class DocumentedValuesTest {
                 .distinct()
                 .toList();
 
-        assertThat(all(CODE, text.toString())
+        assertThat(findAll(CODE_SPAN, text.toString())
                         .filter(SETTING.asMatchPredicate())
-                        .filter(DocumentedValuesTest::isOurs)
+                        .filter(DocumentedValuesTest::isLiteralHoldfastSyntax)
                         .map(setting -> setting.replaceFirst("^holdfast\\.", ""))
                         .distinct())
                 .hasSizeGreaterThan(10)
@@ -199,7 +217,7 @@ class DocumentedValuesTest {
     }
 
     @Test
-    void anEmptyCommandForbidsRestartsOfDocker() throws ConfigException {
+    void disablesDockerRestartWithEmptyCommand() throws ConfigException {
         assertThat(load("holdfast.swarm.heal.restart-engine = []")
                         .config()
                         .swarm()
@@ -208,28 +226,29 @@ class DocumentedValuesTest {
                 .isEmpty();
     }
 
-    private static boolean isOurs(String code) {
-        return !FOREIGN.matcher(code).find() && !PLACEHOLDER.matcher(code).find();
+    private static boolean isLiteralHoldfastSyntax(String code) {
+        return !FOREIGN_NAME.matcher(code).find() && !PLACEHOLDER.matcher(code).find();
     }
 
-    private static Stream<String> all(Pattern pattern, String text) {
-        return pattern.matcher(text).results().map(found -> found.group(1));
+    private static Stream<String> findAll(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(match -> match.group(1));
     }
 
-    /** Empty if one of VRRP's versions accepts it. */
+    /** Returns the error messages for a setting; empty if it is valid with VRRP version 2 or 3. */
     private static List<String> faults(String section, String setting) {
-        String line = line(section, setting);
+        String line = toHocon(section, setting);
         return faults(line).isEmpty() ? List.of() : faults("holdfast.vrrp.version = 3\n" + line);
     }
 
     private static List<String> faults(String lines) {
         return allFaults(lines).stream()
-                .filter(fault -> !OF_CONTEXT.contains(fault.reason()))
+                .filter(fault -> !CONTEXT_FAULTS.contains(fault.reason()))
                 .map(ConfigFault::message)
                 .toList();
     }
 
-    private static String line(String section, String setting) {
+    /** Renders HOCON that puts a setting into a documented section. A section that ends with [] is a list item. */
+    private static String toHocon(String section, String setting) {
         String path = section.replace("NAME", "x").replace("ID", "1");
         return path.endsWith("[]")
                 ? path.replace("[]", " = [{ address = \"10.0.0.71\", " + setting + " }]\n")
@@ -246,6 +265,6 @@ class DocumentedValuesTest {
     }
 
     private static LoadedConfig load(String lines) throws ConfigException {
-        return new HoconLoader(Map.of(), () -> "host").forCheck().load("test.conf", BASE + lines);
+        return new HoconLoader(Map.of(), () -> "host").forCheck().load("test.conf", BASE_CONFIG + lines);
     }
 }

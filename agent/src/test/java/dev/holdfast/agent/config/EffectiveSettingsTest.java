@@ -9,8 +9,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests how a host's own file is combined with the cluster-wide settings, which the member list replicates. */
 class EffectiveSettingsTest {
-    private static HoldfastConfig file(String keys) throws ConfigException {
+    private static HoldfastConfig loadFile(String keys) throws ConfigException {
         return HoconLoader.ofThisHost()
                 .load(
                         "test",
@@ -21,6 +22,7 @@ class EffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            # line in the host's file          | setting   | cluster's value  | effective value
             node = a                           | POLICY    | observe          | observe
             swarm.heal.policy = guarded        | POLICY    | observe          | guarded
             node = a                           | POLICY    | eager            | guarded
@@ -32,21 +34,24 @@ class EffectiveSettingsTest {
             alerts.url = "http://own/"         | ALERTS    | http://new/      | http://own/
             node = a                           | ALERTS    | file:///etc/x    | off
             """)
-    void theFileWinsAndInvalidValuesAreIgnored(String keys, SettingKey key, String shared, String used)
-            throws ConfigException {
-        assertThat(EffectiveSettings.of(file(keys), MemberList.EMPTY.set(key, shared, "b", 1))
+    void prefersLocalFileAndIgnoresInvalidClusterValues(
+            String keys, SettingKey key, String clusterValue, String expected) throws ConfigException {
+        assertThat(EffectiveSettings.of(loadFile(keys), MemberList.EMPTY.set(key, clusterValue, "b", 1))
                         .value(key))
-                .isEqualTo(used);
+                .isEqualTo(expected);
     }
 
     @Test
-    void theLaterChangeWinsEvenIfItsHostMissedOthers() throws ConfigException {
-        MemberList early =
+    void prefersLatestChangeEvenIfItsHostMissedEarlierOnes() throws ConfigException {
+        // The last two arguments are the host and its clock. Host b's clock jumps back between its two changes.
+        MemberList changedOnB =
                 MemberList.EMPTY.set(SettingKey.POLICY, "observe", "b", 100).set(SettingKey.POLICY, "guarded", "b", 50);
-        MemberList late = MemberList.EMPTY.set(SettingKey.POLICY, "observe", "a", 200);
+        MemberList changedLaterOnA = MemberList.EMPTY.set(SettingKey.POLICY, "observe", "a", 200);
 
-        assertThat(EffectiveSettings.of(file(""), early).value(SettingKey.POLICY))
+        assertThat(EffectiveSettings.of(loadFile(""), changedOnB).value(SettingKey.POLICY))
                 .isEqualTo("guarded");
-        assertThat(early.merge(late)).isEqualTo(late.merge(early)).isEqualTo(late);
+        assertThat(changedOnB.merge(changedLaterOnA))
+                .isEqualTo(changedLaterOnA.merge(changedOnB))
+                .isEqualTo(changedLaterOnA);
     }
 }

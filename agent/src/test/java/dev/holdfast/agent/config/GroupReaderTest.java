@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests sync groups (VRRP instances that fail over together). Each test adds groups to three fixed instances. */
 class GroupReaderTest {
     private static final String INSTANCES = """
             holdfast.vrrp {
@@ -29,12 +30,12 @@ class GroupReaderTest {
             }
             """;
 
-    private static LoadedConfig load(String more) throws ConfigException {
-        return new HoconLoader(Map.of(), () -> "host").load("test.conf", INSTANCES + more);
+    private static LoadedConfig load(String extraConfig) throws ConfigException {
+        return new HoconLoader(Map.of(), () -> "host").load("test.conf", INSTANCES + extraConfig);
     }
 
     @Test
-    void aGroupHasMembersHooksAndWhatAllOfThemTrack() throws ConfigException {
+    void readsGroupAndAppliesItsTrackersToMembers() throws ConfigException {
         VrrpConfig vrrp = load("""
                         holdfast.vrrp {
                           startup-delay = 5s
@@ -50,19 +51,19 @@ class GroupReaderTest {
         assertThat(vrrp.engineSpec().groups()).containsExactly(new GroupSpec("G1", List.of("VI_2", "VI_1")));
         assertThat(vrrp.engineSpec().startupDelay()).isEqualTo(Duration.ofSeconds(5));
         assertThat(vrrp.groups().getFirst().hooks().master()).containsExactly(ConfigFixtures.hook("/bin/m"));
-        List<InstanceConfig> grouped = vrrp.groupedInstances();
-        // Its own weight counts where both name a script.
-        assertThat(grouped.get(0).track().scripts()).containsExactly(new TrackerReference("disk", -10, false));
-        assertThat(grouped.get(0).track().interfaces())
+        List<InstanceConfig> effective = vrrp.groupedInstances();
+        // VI_1 and the group both track the script "disk"; the instance's weight takes precedence.
+        assertThat(effective.get(0).track().scripts()).containsExactly(new TrackerReference("disk", -10, false));
+        assertThat(effective.get(0).track().interfaces())
                 .containsExactly(new TrackerReference("eth5", 0, false), new TrackerReference("eth6", 5, false));
-        assertThat(grouped.get(1).track().scripts()).containsExactly(new TrackerReference("disk", 0, false));
-        assertThat(grouped.get(1).hooks().priorityChanges()).isTrue();
-        assertThat(grouped.get(2)).isEqualTo(vrrp.instances().get(2));
+        assertThat(effective.get(1).track().scripts()).containsExactly(new TrackerReference("disk", 0, false));
+        assertThat(effective.get(1).hooks().priorityChanges()).isTrue();
+        assertThat(effective.get(2)).isEqualTo(vrrp.instances().get(2));
         assertThat(vrrp.instances().get(1).track()).isEqualTo(ConfigFixtures.NO_TRACKERS);
     }
 
     @Test
-    void membersOfDifferentPrioritiesAreWarnedOf() throws ConfigException {
+    void warnsIfMembersHaveDifferentPriorities() throws ConfigException {
         assertThat(load("holdfast.vrrp.groups.G1.members = [VI_1, VI_3]").warnings())
                 .extracting(ConfigWarning::reason)
                 .containsExactly(WarningReason.GROUP_PRIORITIES);
@@ -79,12 +80,12 @@ class GroupReaderTest {
             G1 { members = [VI_1], member = [VI_2] }              | UNKNOWN_KEY        | groups.G1.member
             "a b".members = [VI_1]                                | MALFORMED          | groups."a b"
             """)
-    void whatIsWrongIsNamed(String groups, FaultReason reason, String key) {
+    void reportsInvalidGroupWithItsKey(String groups, FaultReason reason, String key) {
         String text = groups.startsWith("{") ? "holdfast.vrrp.groups " + groups : "holdfast.vrrp.groups." + groups;
-        ConfigException refused = catchThrowableOfType(ConfigException.class, () -> load(text));
+        ConfigException error = catchThrowableOfType(ConfigException.class, () -> load(text));
 
-        assertThat(refused.faults()).hasSize(1);
-        assertThat(refused.faults().getFirst().reason()).isEqualTo(reason);
-        assertThat(refused.faults().getFirst().key()).isEqualTo("holdfast.vrrp." + key);
+        assertThat(error.faults()).hasSize(1);
+        assertThat(error.faults().getFirst().reason()).isEqualTo(reason);
+        assertThat(error.faults().getFirst().key()).isEqualTo("holdfast.vrrp." + key);
     }
 }

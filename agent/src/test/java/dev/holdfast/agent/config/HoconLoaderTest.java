@@ -48,10 +48,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests loading whole HOCON configurations: values, defaults, includes, and errors with their file and line. */
 class HoconLoaderTest {
+    private static final Path FULL_CONFIG = Path.of("src/test/resources/config/full.conf");
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
-    /** A configuration of one instance; %s is its line 5. */
+    /** A minimal configuration with one instance. Tests insert a setting at {@code %s}, which is line 5. */
     private static final String INSTANCE = """
             holdfast.vrrp.instances.VI_1 {
               interface = eth0
@@ -80,14 +82,17 @@ class HoconLoaderTest {
                 .spec();
     }
 
+    private static HoldfastConfig loadFullConfig() throws ConfigException {
+        return loadFile(FULL_CONFIG).config();
+    }
+
+    private static LoadedConfig loadFile(Path file) throws ConfigException {
+        return LOADER.load(file, ConfigFileReader.read(file));
+    }
+
     @Test
-    void everyKeyOfTheContractArrivesInTheRecords() throws ConfigException {
-        Path file = Path.of("src/test/resources/config/full.conf");
-
-        LoadedConfig loaded = LOADER.load(file, ConfigFileReader.read(file));
-
-        Hook logger = ConfigFixtures.hook("/usr/bin/logger", "now master");
-        InstanceSpec first = InstanceSpec.builder("VI_1", "eth0", 51)
+    void readsInstancesOfFullConfig() throws ConfigException {
+        InstanceSpec ipv4Instance = InstanceSpec.builder("VI_1", "eth0", 51)
                 .priority(150)
                 .advertInterval(Duration.ofSeconds(2))
                 .initialState(VrrpState.MASTER)
@@ -101,7 +106,7 @@ class HoconLoaderTest {
                 .vipLifetime(Duration.ofSeconds(10))
                 .virtualMac(new VirtualMac("vip", 0x020000000033L, VirtualMac.Transmit.BASE))
                 .build();
-        InstanceSpec six = InstanceSpec.builder("six", "eth0", 51)
+        InstanceSpec ipv6Instance = InstanceSpec.builder("six", "eth0", 51)
                 .version(VrrpVersion.V3)
                 .family(IpFamily.IPV6)
                 .advertInterval(Duration.ofMillis(100))
@@ -109,104 +114,143 @@ class HoconLoaderTest {
                 .addresses(List.of(VipAddress.parse("fd00::70/64")))
                 .vipLifetime(Duration.ofSeconds(1))
                 .build();
-        VrrpConfig vrrp = new VrrpConfig(
-                List.of(
-                        new InstanceConfig(
-                                first,
-                                ConfigFixtures.track(
-                                        List.of(
-                                                new TrackerReference("apiserver", 0, false),
-                                                new TrackerReference("disk", -20, true)),
-                                        List.of(
-                                                new TrackerReference("eth1", 0, false),
-                                                new TrackerReference("eth2", 10, false))),
-                                ConfigFixtures.hooks(
-                                        List.of(ConfigFixtures.hook("/etc/holdfast/notify.sh")),
-                                        List.of(logger),
-                                        List.of(ConfigFixtures.hook("/usr/bin/logger", "now backup")),
-                                        List.of(),
-                                        List.of(
-                                                ConfigFixtures.hook("/bin/true"),
-                                                ConfigFixtures.hook("/bin/true", "again")))),
-                        new InstanceConfig(six, ConfigFixtures.NO_TRACKERS, NotifyConfig.NONE)),
-                List.of(
-                        ConfigFixtures.script(
-                                "apiserver",
-                                Command.of("/usr/bin/curl", "-sfk", "https://localhost:6443/healthz"),
-                                Duration.ofSeconds(5),
-                                Duration.ofSeconds(2),
-                                5,
-                                2,
-                                0,
-                                false,
-                                ScriptConfig.Init.UNKNOWN,
-                                Optional.of("nobody")),
-                        ConfigFixtures.script(
-                                "disk",
-                                Command.of("/usr/bin/test", "-w", "/var/lib/my data"),
-                                Duration.ofSeconds(1),
-                                Duration.ofSeconds(1),
-                                1,
-                                1,
-                                5,
-                                false,
-                                ScriptConfig.Init.UNKNOWN,
-                                Optional.empty())),
-                List.of(),
-                Duration.ZERO,
-                Optional.empty(),
-                false,
-                Set.of(),
-                false,
-                Map.of());
-        SwarmConfig swarm = new SwarmConfig(
-                true,
-                URI.create("unix:///run/other.sock"),
-                InetAddress.ofLiteral("10.0.0.60"),
-                new HealConfig(
-                        HealMode.OBSERVE,
-                        Duration.ofSeconds(45),
-                        List.of(
-                                new Witness.Gateway(),
-                                new Witness.Host(InetAddress.ofLiteral("10.0.0.1")),
-                                new Witness.Tcp(new Endpoint("10.0.0.2", 22))),
-                        Duration.ofSeconds(1),
-                        Duration.ofMinutes(2),
-                        Duration.ofMinutes(3),
-                        Duration.ofMinutes(20),
-                        List.of("/usr/local/bin/restart-engine", "now"),
-                        HealConfig.RejoinMode.AUTO),
-                Set.of(
+
+        assertThat(loadFullConfig().vrrp().specs()).containsExactly(ipv4Instance, ipv6Instance);
+    }
+
+    @Test
+    void readsTrackersAndHooksOfFullConfig() throws ConfigException {
+        List<InstanceConfig> instances = loadFullConfig().vrrp().instances();
+
+        List<TrackerReference> scripts =
+                List.of(new TrackerReference("apiserver", 0, false), new TrackerReference("disk", -20, true));
+        List<TrackerReference> interfaces =
+                List.of(new TrackerReference("eth1", 0, false), new TrackerReference("eth2", 10, false));
+        assertThat(instances)
+                .extracting(InstanceConfig::track)
+                .containsExactly(ConfigFixtures.track(scripts, interfaces), ConfigFixtures.NO_TRACKERS);
+
+        List<Hook> any = List.of(ConfigFixtures.hook("/etc/holdfast/notify.sh"));
+        List<Hook> master = List.of(ConfigFixtures.hook("/usr/bin/logger", "now master"));
+        List<Hook> backup = List.of(ConfigFixtures.hook("/usr/bin/logger", "now backup"));
+        List<Hook> fault = List.of();
+        List<Hook> stop = List.of(ConfigFixtures.hook("/bin/true"), ConfigFixtures.hook("/bin/true", "again"));
+        assertThat(instances)
+                .extracting(InstanceConfig::hooks)
+                .containsExactly(ConfigFixtures.hooks(any, master, backup, fault, stop), NotifyConfig.NONE);
+    }
+
+    @Test
+    void readsScriptsOfFullConfig() throws ConfigException {
+        VrrpConfig vrrp = loadFullConfig().vrrp();
+
+        assertThat(vrrp.trackers()).extracting(TrackerConfig::name).containsExactly("apiserver", "disk");
+        assertThat(vrrp.scripts().getFirst())
+                .returns(Command.of("/usr/bin/curl", "-sfk", "https://localhost:6443/healthz"), ScriptConfig::command)
+                .returns(Duration.ofSeconds(5), ScriptConfig::interval)
+                .returns(Duration.ofSeconds(2), ScriptConfig::timeout)
+                .returns(5, ScriptConfig::rise)
+                .returns(2, ScriptConfig::fall)
+                .returns(0, ScriptConfig::weight)
+                .returns(Optional.of("nobody"), ScriptConfig::user);
+        assertThat(vrrp.scripts().getLast())
+                .returns(Command.of("/usr/bin/test", "-w", "/var/lib/my data"), ScriptConfig::command)
+                .returns(Duration.ofSeconds(1), ScriptConfig::interval)
+                .returns(Duration.ofSeconds(1), ScriptConfig::timeout)
+                .returns(1, ScriptConfig::rise)
+                .returns(1, ScriptConfig::fall)
+                .returns(5, ScriptConfig::weight)
+                .returns(Optional.empty(), ScriptConfig::user);
+        assertThat(vrrp.scripts())
+                .allSatisfy(script -> assertThat(script)
+                        .returns(false, ScriptConfig::reverse)
+                        .returns(ScriptConfig.Init.UNKNOWN, ScriptConfig::init)
+                        .returns(UnsafeScriptPath.ScriptWritePolicy.GROUP, ScriptConfig::writers));
+    }
+
+    @Test
+    void readsSharedVrrpSettingsOfFullConfig() throws ConfigException {
+        VrrpConfig vrrp = loadFullConfig().vrrp();
+
+        assertThat(vrrp.groups()).isEmpty();
+        assertThat(vrrp.startupDelay()).isZero();
+        assertThat(vrrp.fifo()).isEmpty();
+        assertThat(vrrp.realTime()).isFalse();
+        assertThat(vrrp.nodes()).isEmpty();
+        assertThat(vrrp.scriptsMayForce()).isFalse();
+        assertThat(vrrp.linkDelays()).isEmpty();
+    }
+
+    @Test
+    void readsSwarmSettingsOfFullConfig() throws ConfigException {
+        SwarmConfig swarm = loadFullConfig().swarm();
+
+        assertThat(swarm.enabled()).isTrue();
+        assertThat(swarm.dockerHost()).isEqualTo(URI.create("unix:///run/other.sock"));
+        assertThat(swarm.advertiseAddress()).isEqualTo(InetAddress.ofLiteral("10.0.0.60"));
+        assertThat(swarm.vips())
+                .containsExactlyInAnyOrder(
                         InetAddress.ofLiteral("10.0.0.70"),
                         InetAddress.ofLiteral("10.0.0.71"),
                         InetAddress.ofLiteral("10.0.0.72"),
                         InetAddress.ofLiteral("fd00::72"),
-                        InetAddress.ofLiteral("fd00::70")));
-        PeersConfig peers = new PeersConfig(
-                new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PeersConfig.PORT),
-                List.of(),
-                List.of(),
-                HoldfastConfig.SignAdverts.AUTO);
-        HttpConfig http =
-                new HttpConfig(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), List.of(), false);
-        assertThat(loaded.config())
-                .isEqualTo(new HoldfastConfig(
-                        "cube01",
-                        LogSetup.Format.TEXT,
-                        http,
-                        vrrp,
-                        swarm,
-                        peers,
-                        AlertsConfig.OFF,
-                        new LocalSettings(
-                                Set.of(SettingKey.POLICY, SettingKey.WITNESSES), Optional.empty(), Optional.empty())));
-        assertThat(loaded.warnings()).isEmpty();
-        assertThat(loaded.positions().of("holdfast.vrrp.instances.VI_1.priority"))
-                .isEqualTo(new Position(file.toString(), 13));
+                        InetAddress.ofLiteral("fd00::70"));
+        HealConfig heal = swarm.heal();
+        assertThat(heal.mode()).isEqualTo(HealMode.OBSERVE);
+        assertThat(heal.hold()).hasSeconds(45);
+        assertThat(heal.witnesses())
+                .containsExactly(
+                        new Witness.Gateway(),
+                        new Witness.Host(InetAddress.ofLiteral("10.0.0.1")),
+                        new Witness.Tcp(new Endpoint("10.0.0.2", 22)));
+        assertThat(heal.backoffMin()).hasSeconds(1);
+        assertThat(heal.backoffMax()).hasMinutes(2);
+        assertThat(heal.bootGrace()).hasMinutes(3);
+        assertThat(heal.patience()).hasMinutes(20);
+        assertThat(heal.restartEngine()).containsExactly("/usr/local/bin/restart-engine", "now");
+        assertThat(heal.rejoin()).isEqualTo(HealConfig.RejoinMode.AUTO);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"force, FORCE", "auto, AUTO", "off, OFF"})
+    void readsRejoinMode(String text, HealConfig.RejoinMode expected) throws ConfigException {
+        HoldfastConfig config = load("holdfast.swarm.heal.rejoin = " + text).config();
+
+        assertThat(config.swarm().heal().rejoin()).isEqualTo(expected);
     }
 
     @Test
-    void everyKeyButThreeHasADefault() throws ConfigException {
+    void readsHostSettingsOfFullConfig() throws ConfigException {
+        HoldfastConfig config = loadFullConfig();
+
+        assertThat(config.node()).isEqualTo("cube01");
+        assertThat(config.log()).isEqualTo(LogSetup.Format.TEXT);
+        assertThat(config.http())
+                .returns(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), HttpConfig::listen)
+                .returns(List.of(), HttpConfig::allowedHosts)
+                .returns(false, HttpConfig::keepalivedMetrics);
+        assertThat(config.peers())
+                .returns(new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PeersConfig.PORT), PeersConfig::listen)
+                .returns(List.of(), PeersConfig::secrets)
+                .returns(List.of(), PeersConfig::seeds)
+                .returns(HoldfastConfig.SignAdverts.AUTO, PeersConfig::signAdverts);
+        assertThat(config.alerts()).isEqualTo(AlertsConfig.OFF);
+        assertThat(config.local())
+                .isEqualTo(new LocalSettings(
+                        Set.of(SettingKey.POLICY, SettingKey.WITNESSES), Optional.empty(), Optional.empty()));
+    }
+
+    @Test
+    void loadsFullConfigWithPositionsAndWithoutWarnings() throws ConfigException {
+        LoadedConfig loaded = loadFile(FULL_CONFIG);
+
+        assertThat(loaded.warnings()).isEmpty();
+        assertThat(loaded.positions().of("holdfast.vrrp.instances.VI_1.priority"))
+                .isEqualTo(new Position(FULL_CONFIG.toString(), 13));
+    }
+
+    @Test
+    void appliesDefaultsToMinimalConfig() throws ConfigException {
         HoldfastConfig config = load(INSTANCE.formatted("")).config();
 
         assertThat(config.node()).isEqualTo("this-host");
@@ -235,7 +279,7 @@ class HoconLoaderTest {
     }
 
     @Test
-    void aLinkLocalAddressIsAnotherOneOnEachInterface() throws ConfigException {
+    void allowsSameLinkLocalAddressOnDifferentInterfaces() throws ConfigException {
         String gateways = """
                 holdfast.vrrp.instances {
                   VI_1 { interface = eth0, virtual-router-id = 51, addresses = ["fe80::1/64"] }
@@ -249,11 +293,11 @@ class HoconLoaderTest {
                 .containsExactly(FaultReason.DUPLICATE);
     }
 
-    /** keepalived runs them too: neither hears what is meant for the other. */
+    /** keepalived allows this too, because neither instance receives the other's packets. */
     @ParameterizedTest
     @CsvSource({"10.0.0.62, 10.0.0.63, true", "10.0.0.62, 10.0.0.62, false"})
-    void instancesWithoutACommonPeerMayHaveOneId(String peer, String other, boolean accepted) {
-        String two = """
+    void allowsSameRouterIdOnlyWithDisjointUnicastPeers(String peer, String other, boolean accepted) {
+        String twoInstances = """
                 holdfast.vrrp.instances {
                   a { interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.1"], unicast.peers = ["%s"] }
                   b { interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.2"], unicast.peers = ["%s"] }
@@ -261,14 +305,14 @@ class HoconLoaderTest {
                 """.formatted(peer, other);
 
         if (accepted) {
-            assertThatCode(() -> load(two)).doesNotThrowAnyException();
+            assertThatCode(() -> load(twoInstances)).doesNotThrowAnyException();
         } else {
-            assertThat(faults(two)).extracting(ConfigFault::reason).containsExactly(FaultReason.DUPLICATE);
+            assertThat(faults(twoInstances)).extracting(ConfigFault::reason).containsExactly(FaultReason.DUPLICATE);
         }
     }
 
     @Test
-    void theKeysWithoutADefaultAreMissedAllAtOnce() {
+    void reportsAllMissingRequiredKeys() {
         List<ConfigFault> faults = faults("holdfast.vrrp {\n  instances {\n    VI_1 {\n    }\n  }\n  scripts.a {}\n}");
 
         assertThat(faults).extracting(ConfigFault::reason).containsOnly(FaultReason.MISSING);
@@ -315,7 +359,7 @@ class HoconLoaderTest {
             vrrp.scripts.a { command = /x, weight = 254 } | a.weight         | 254       | OUT_OF_RANGE | -253..253
             vrrp.scripts.a { command = /x, user = "a b" } | a.user           | a b       | MALFORMED    | name of a user
             """)
-    void aWrongValueIsNamedWithItsPlaceAndWhatIsAccepted(
+    void reportsInvalidValueWithLineAndAcceptedValues(
             String line, String key, String value, FaultReason reason, String accepted) {
         assertOneFault(faults("holdfast {\n  " + line + "\n}"), 2, key, value, reason, accepted);
     }
@@ -352,7 +396,7 @@ class HoconLoaderTest {
             addresses = ["vip.example/24"]            | addresses[0]        | vip.example | MALFORMED | ADDRESS/PREFIX
             addresses = ["224.0.0.18"]                | addresses[0]        | 224.0.0.18 | OUT_OF_RANGE | of a host
             addresses = ["0.0.0.0"]                   | addresses[0]        | 0.0.0.0  | OUT_OF_RANGE | of a host
-            addresses = ["10.0.0.70", "fd00::1"]      | addresses[1]           | fd00::1 <or> fd00:0:0 | CONFLICT | one family
+            addresses = ["10.0.0.70", "fd00::1"]      | addresses[1]        | fd00::1  | CONFLICT     | one family
             version = 2, addresses = ["fd00::1/64"]   | version             | 2        | CONFLICT     | VRRPv3
             addresses = ["10.0.0.7", "10.0.0.7/24"]   | addresses[1]           | 10.0.0.7 | DUPLICATE    | each address once
             excluded-addresses = ["10.0.0.70"]        | excluded-addresses[0]  | 10.0.0.70 | DUPLICATE   | each address once
@@ -388,7 +432,7 @@ class HoconLoaderTest {
             notify { stop = [[{ a = 1 }]] }           | notify.stop[0]      | [...]    | WRONG_TYPE   | a command
             notify = "/x"                             | notify              | /x       | WRONG_TYPE   | an object
             """)
-    void aWrongValueOfAnInstanceIsNamedWithItsPlaceAndWhatIsAccepted(
+    void reportsInvalidInstanceValueWithLineAndAcceptedValues(
             String line, String key, String value, FaultReason reason, String accepted) {
         List<ConfigFault> faults = faults(INSTANCE.formatted(line));
 
@@ -405,7 +449,7 @@ class HoconLoaderTest {
         if (value == null) {
             assertThat(fault.value()).isEmpty();
         } else {
-            assertThat(fault.value()).containsAnyOf(value.split(" <or> "));
+            assertThat(fault.value()).contains(value);
         }
         assertThat(fault.accepted()).contains(accepted);
         assertThat(fault.message())
@@ -422,14 +466,14 @@ class HoconLoaderTest {
             unicast { peer = [] }        | unicast.peer        | did you mean peers?
             notify { masters = [] }      | notify.masters      | did you mean master?
             """)
-    void anUnknownKeyIsAFaultWithAGuess(String line, String key, String hint) {
+    void suggestsAlternativeForUnknownKey(String line, String key, String hint) {
         List<ConfigFault> faults = faults(INSTANCE.formatted(line));
 
         assertOneFault(faults, 5, "holdfast.vrrp.instances.VI_1." + key, null, FaultReason.UNKNOWN_KEY, hint);
     }
 
     @Test
-    void allFaultsComeAtOnceInTheOrderOfTheFile() {
+    void reportsAllFaultsInFileOrder() {
         List<ConfigFault> faults = faults("""
                 holdfast {
                   vrrp.instances {
@@ -455,23 +499,31 @@ class HoconLoaderTest {
     }
 
     @Test
-    void aRouterIdIsUniquePerInterfaceAndFamily() throws ConfigException {
-        String two = """
+    void requiresUniqueRouterIdPerInterfaceAndFamily() throws ConfigException {
+        String twoInstances = """
                 holdfast.vrrp.instances {
                   a { interface = eth0, virtual-router-id = 7, addresses = ["10.0.0.1"] }
                   b { interface = %s, virtual-router-id = 7, addresses = ["%s"] }
                 }
                 """;
 
-        assertThat(faults(two.formatted("eth0", "10.0.0.2"))).singleElement().satisfies(fault -> {
-            assertThat(fault.reason()).isEqualTo(FaultReason.DUPLICATE);
-            assertThat(fault.key()).isEqualTo("holdfast.vrrp.instances.b.virtual-router-id");
-            assertThat(fault.position().line()).isEqualTo(3);
-            assertThat(fault.accepted()).contains("eth0", "a has it");
-        });
-        assertThat(load(two.formatted("eth1", "10.0.0.2")).config().vrrp().instances())
+        assertThat(faults(twoInstances.formatted("eth0", "10.0.0.2")))
+                .singleElement()
+                .satisfies(fault -> {
+                    assertThat(fault.reason()).isEqualTo(FaultReason.DUPLICATE);
+                    assertThat(fault.key()).isEqualTo("holdfast.vrrp.instances.b.virtual-router-id");
+                    assertThat(fault.position().line()).isEqualTo(3);
+                    assertThat(fault.accepted()).contains("eth0", "a has it");
+                });
+        assertThat(load(twoInstances.formatted("eth1", "10.0.0.2"))
+                        .config()
+                        .vrrp()
+                        .instances())
                 .hasSize(2);
-        assertThat(load(two.formatted("eth0", "fd00::2")).config().vrrp().instances())
+        assertThat(load(twoInstances.formatted("eth0", "fd00::2"))
+                        .config()
+                        .vrrp()
+                        .instances())
                 .hasSize(2);
     }
 
@@ -482,7 +534,7 @@ class HoconLoaderTest {
                 "swarm.heal.witnesses = [\"10.0.0.70\"]",
                 "swarm.heal.witnesses = [\"tcp:10.0.0.70:22\"]"
             })
-    void aVirtualAddressNeitherIdentifiesThisHostNorWitnesses(String line) {
+    void rejectsVirtualAddressAsAdvertiseAddressOrWitness(String line) {
         List<ConfigFault> faults = faults(INSTANCE.formatted("") + "holdfast." + line);
 
         assertThat(faults).singleElement().satisfies(fault -> {
@@ -492,7 +544,7 @@ class HoconLoaderTest {
     }
 
     @Test
-    void noPasswordEverShowsInAMessage() throws ConfigException {
+    void hidesPasswordsInAllMessages() throws ConfigException {
         List<String> lines = List.of(
                 "authentication = \"s3cr3t-word\"",
                 "authentication { type = \"s3cr3t-word\" }",
@@ -530,7 +582,7 @@ class HoconLoaderTest {
     }
 
     @Test
-    void anInstanceThatNeverPreemptsStartsAsBackup() throws ConfigException {
+    void startsAsBackupWhenPreemptionIsOff() throws ConfigException {
         LoadedConfig loaded = load(INSTANCE.formatted("preempt = false, initial-state = master"));
 
         assertThat(loaded.config().vrrp().specs().getFirst().initialState()).isEqualTo(VrrpState.BACKUP);
@@ -540,7 +592,7 @@ class HoconLoaderTest {
     }
 
     @Test
-    void unicastWithoutPeersStaysUnicastAndIsWarnedAbout() throws ConfigException {
+    void warnsAboutUnicastWithoutPeers() throws ConfigException {
         LoadedConfig loaded = load(INSTANCE.formatted("unicast { peers = [] }"));
 
         assertThat(loaded.config().vrrp().specs().getFirst().transport())
@@ -549,7 +601,7 @@ class HoconLoaderTest {
     }
 
     @Test
-    void aScriptThatNobodyTracksIsWarnedAbout() throws ConfigException {
+    void warnsAboutUntrackedScript() throws ConfigException {
         LoadedConfig loaded = load(INSTANCE.formatted("") + "holdfast.vrrp.scripts.a.command = /bin/true");
 
         assertThat(loaded.warnings()).singleElement().satisfies(warning -> {
@@ -559,7 +611,7 @@ class HoconLoaderTest {
     }
 
     @Test
-    void onlyExcludedAddressesWillDoInVersion2() throws ConfigException {
+    void allowsEmptyAddressListOnlyInVersion2() throws ConfigException {
         InstanceSpec spec = spec("addresses = [], excluded-addresses = [\"10.0.0.9\"]");
 
         assertThat(spec.addresses()).isEmpty();
@@ -570,7 +622,7 @@ class HoconLoaderTest {
     }
 
     @Test
-    void ipv6ImpliesVersion3WhateverTheGeneralVersion() throws ConfigException {
+    void usesVersion3ForIpv6DespiteGlobalVersion() throws ConfigException {
         LoadedConfig loaded = load("holdfast.vrrp.version = 2\n" + INSTANCE.formatted("addresses = [\"fd00::1/64\"]"));
 
         assertThat(loaded.config().vrrp().specs().getFirst().version()).isEqualTo(VrrpVersion.V3);
@@ -578,19 +630,19 @@ class HoconLoaderTest {
 
     @ParameterizedTest
     @CsvSource({"1s, 1000", "255s, 255000", "1m, 60000", "2000ms, 2000", "1.0s, 1000"})
-    void version2TakesWholeSeconds(String text, long millis) throws ConfigException {
+    void acceptsWholeSecondsInVersion2(String text, long millis) throws ConfigException {
         assertThat(spec("advert-interval = " + text).advertInterval()).isEqualTo(Duration.ofMillis(millis));
     }
 
     @ParameterizedTest
     @CsvSource({"10ms, 10", "0.01s, 10", "100ms, 100", "40.95s, 40950", "1 s, 1000"})
-    void version3TakesHundredths(String text, long millis) throws ConfigException {
+    void acceptsCentisecondsInVersion3(String text, long millis) throws ConfigException {
         assertThat(spec("version = 3, advert-interval = " + text).advertInterval())
                 .isEqualTo(Duration.ofMillis(millis));
     }
 
     @Test
-    void dockerHostComesFromTheFileOrElseFromTheEnvironment() throws ConfigException {
+    void prefersDockerHostFromFileOverEnvironment() throws ConfigException {
         HoconLoader loader = new HoconLoader(Map.of("DOCKER_HOST", "unix:///run/other.sock"), () -> "h");
 
         assertThat(loader.load("f", "holdfast {}").config().swarm().dockerHost())
@@ -601,17 +653,20 @@ class HoconLoaderTest {
                         .dockerHost())
                 .isEqualTo(URI.create("unix:///d"));
 
-        HoconLoader wrong = new HoconLoader(Map.of("DOCKER_HOST", "ssh://me@host"), () -> "h");
-        assertThat(wrong.load("f", "holdfast.swarm.docker-host = \"unix:///d\"").warnings())
+        HoconLoader loaderWithInvalidHost = new HoconLoader(Map.of("DOCKER_HOST", "ssh://me@host"), () -> "h");
+        assertThat(loaderWithInvalidHost
+                        .load("f", "holdfast.swarm.docker-host = \"unix:///d\"")
+                        .warnings())
                 .hasSize(1);
-        ConfigException e = catchThrowableOfType(ConfigException.class, () -> wrong.load("f", "holdfast {}"));
+        ConfigException e =
+                catchThrowableOfType(ConfigException.class, () -> loaderWithInvalidHost.load("f", "holdfast {}"));
         assertThat(e).hasMessageContaining("DOCKER_HOST").hasMessageContaining("unix:///PATH");
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {"holdfast {", "holdfast { node = }", "holdfast ]", "holdfast.node = ${nowhere}", "a = b = c"})
-    void brokenHoconIsASyntaxFault(String text) {
+    void reportsMalformedHoconAsSyntaxFault(String text) {
         assertThat(faults("\n" + text)).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isEqualTo(FaultReason.SYNTAX);
             assertThat(fault.message()).startsWith("test.conf:2: is not well-formed; accepted: HOCON");
@@ -619,19 +674,19 @@ class HoconLoaderTest {
     }
 
     @Test
-    void anAbyssOfBracesIsAFaultLikeAnyOther() {
+    void reportsExcessiveNestingInsteadOfOverflowingStack() {
         assertThat(faults("holdfast " + "{ a ".repeat(200_000))).hasSize(1);
     }
 
     @Test
-    void aFileWithoutHoldfastSaysWhatBelongsThere() {
+    void reportsMissingHoldfastSection() {
         assertThat(faults("vrrp {}"))
                 .extracting(ConfigFault::reason)
                 .containsExactly(FaultReason.MISSING, FaultReason.UNKNOWN_KEY);
     }
 
     @Test
-    void namesThatWouldBreakLogLinesAreRefused() {
+    void rejectsInstanceNameWithSpace() {
         assertThat(
                         faults(
                                 "holdfast.vrrp.instances.\"a b\" { interface = e, virtual-router-id = 1, addresses = [\"10.0.0.1\"] }"))
@@ -640,70 +695,65 @@ class HoconLoaderTest {
     }
 
     @Test
-    void aFileThatCantBeReadIsAFault(@TempDir Path dir) throws Exception {
+    void reportsUnreadableFiles(@TempDir Path dir) throws Exception {
         Path missing = dir.resolve("missing.conf");
         Path large = Files.write(dir.resolve("large.conf"), new byte[(1 << 20) + 1]);
 
-        assertThat(catchThrowableOfType(
-                        ConfigException.class, () -> LOADER.load(missing, ConfigFileReader.read(missing))))
+        assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(missing)))
                 .hasMessage(missing + ": can't be read; accepted: a file that exists");
-        assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(dir, ConfigFileReader.read(dir))))
+        assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(dir)))
                 .hasMessageContaining("not a directory");
-        // A FIFO that nobody writes to would be waited for without end, and zeros have none.
+        // Reading a FIFO without a writer would block forever, and /dev/zero never ends.
         Path fifo = dir.resolve("fifo");
         assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
                 .isZero();
         for (Path special : List.of(fifo, Files.createSymbolicLink(dir.resolve("zero.conf"), Path.of("/dev/zero")))) {
-            assertThat(catchThrowableOfType(
-                            ConfigException.class, () -> LOADER.load(special, ConfigFileReader.read(special))))
+            assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(special)))
                     .hasMessage(special + ": can't be read; accepted: a regular file");
         }
-        assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(large, ConfigFileReader.read(large))))
+        assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(large)))
                 .hasMessageContaining("at most");
     }
 
     @Test
-    void anIncludedFileIsReadAndItsFaultsAreItsOwn(@TempDir Path dir) throws IOException {
+    void reportsFaultsAtTheirLineInIncludedFile(@TempDir Path dir) throws IOException {
         Path main = Files.writeString(dir.resolve("main.conf"), "holdfast {\n  include \"more.conf\"\n  hpp = 1\n}\n");
-        Path more = Files.writeString(dir.resolve("more.conf"), "\n\nnode = \"a b\"\n");
+        Path included = Files.writeString(dir.resolve("more.conf"), "\n\nnode = \"a b\"\n");
 
-        ConfigException e =
-                catchThrowableOfType(ConfigException.class, () -> LOADER.load(main, ConfigFileReader.read(main)));
+        ConfigException e = catchThrowableOfType(ConfigException.class, () -> loadFile(main));
 
         assertThat(e.faults())
                 .extracting(ConfigFault::position)
-                .containsExactlyInAnyOrder(new Position(main.toString(), 3), new Position(more.toString(), 3));
+                .containsExactlyInAnyOrder(new Position(main.toString(), 3), new Position(included.toString(), 3));
     }
 
     @Test
-    void includesAreRelativeToTheFileThatIncludes(@TempDir Path dir) throws IOException {
+    void resolvesIncludesRelativeToIncludingFile(@TempDir Path dir) throws IOException {
         Files.createDirectories(dir.resolve("a/b"));
         Path main = Files.writeString(dir.resolve("main.conf"), "include \"a/one\"\n");
         Files.writeString(dir.resolve("a/one.conf"), "include file(\"b/two.conf\")\n");
-        Path two = Files.writeString(dir.resolve("a/b/two.conf"), "holdfast {\n  prioritty = 1\n}\n");
+        Path innermost = Files.writeString(dir.resolve("a/b/two.conf"), "holdfast {\n  prioritty = 1\n}\n");
 
-        ConfigException e =
-                catchThrowableOfType(ConfigException.class, () -> LOADER.load(main, ConfigFileReader.read(main)));
+        ConfigException e = catchThrowableOfType(ConfigException.class, () -> loadFile(main));
 
         assertThat(e.faults())
                 .singleElement()
                 .extracting(ConfigFault::position)
-                .isEqualTo(new Position(two.toString(), 2));
+                .isEqualTo(new Position(innermost.toString(), 2));
     }
 
     @Test
-    void anIncludedFileThatIsNotWellFormedIsNamedAndItsPasswordIsNotShown(@TempDir Path dir) throws IOException {
+    void reportsSyntaxErrorInIncludedFileWithoutItsPassword(@TempDir Path dir) throws IOException {
         Path main = Files.writeString(dir.resolve("main.conf"), "include \"more\"\nholdfast.node = a\n\n\n");
-        Path more = Files.writeString(dir.resolve("more.conf"), "\npassword = geheim ]\n");
+        Path included = Files.writeString(dir.resolve("more.conf"), "\npassword = s3cret ]\n");
 
-        ConfigException e =
-                catchThrowableOfType(ConfigException.class, () -> LOADER.load(main, ConfigFileReader.read(main)));
+        ConfigException e = catchThrowableOfType(ConfigException.class, () -> loadFile(main));
 
         assertThat(e.faults())
                 .singleElement()
                 .extracting(ConfigFault::position)
-                .isEqualTo(new Position(more.toString(), 2));
-        assertThat(e).hasMessageNotContaining("geheim");
+                .isEqualTo(new Position(included.toString(), 2));
+        assertThat(e).hasMessageNotContaining("s3cret");
     }
 
     @ParameterizedTest
@@ -716,20 +766,19 @@ class HoconLoaderTest {
                     include classpath("version")                   | files only, not of classpath(...)
                     include "a\\u0000b"                            | the name of a file
                     """)
-    void anIncludeThatLeadsNowhereIsRefused(String line, String expected, @TempDir Path dir) throws IOException {
+    void rejectsInvalidInclude(String line, String expected, @TempDir Path dir) throws IOException {
         Path main = Files.writeString(dir.resolve("main.conf"), line.replace("\\n", "\n") + "\nholdfast {}\n");
 
-        assertThat(catchThrowableOfType(ConfigException.class, () -> LOADER.load(main, ConfigFileReader.read(main))))
+        assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(main)))
                 .hasMessageContaining(expected)
                 .hasMessageContaining(dir.toString());
     }
 
     @Test
-    void anIncludeOfAFileThatIsNotThereIsNothing(@TempDir Path dir) throws Exception {
+    void ignoresMissingOptionalInclude(@TempDir Path dir) throws Exception {
         Path main = Files.writeString(dir.resolve("main.conf"), "include \"nowhere\"\nholdfast {}\n");
 
-        assertThat(LOADER.load(main, ConfigFileReader.read(main)).config().node())
-                .isNotEmpty();
+        assertThat(loadFile(main).config().node()).isNotEmpty();
     }
 
     @ParameterizedTest
@@ -741,12 +790,12 @@ class HoconLoaderTest {
             priorities {}                                          | 100
             priorities { "this-host" = 1, "cube01.example" = 7 }   | 1
             """)
-    void onePriorityForEachNode(String lines, int expected) throws ConfigException {
+    void selectsPriorityOfThisNode(String lines, int expected) throws ConfigException {
         assertThat(spec(lines).priority()).isEqualTo(expected);
     }
 
     @Test
-    void prioritiesThatLeaveADoubtAreWarnedAbout() throws ConfigException {
+    void warnsAboutEqualOrMissingNodePriorities() throws ConfigException {
         assertThat(load(INSTANCE.formatted("priorities { this-host = 90, cube01 = 90 }"))
                         .warnings())
                 .extracting(ConfigWarning::reason)
@@ -757,7 +806,7 @@ class HoconLoaderTest {
     }
 
     @Test
-    void aPriorityOfANodeIsHeldAgainstItsRange() {
+    void validatesPrioritiesOfOtherNodes() {
         assertThat(faults(INSTANCE.formatted("priorities { cube01 = 256, cube02.lan = 90 }")))
                 .extracting(ConfigFault::reason)
                 .containsExactly(FaultReason.OUT_OF_RANGE, FaultReason.WRONG_TYPE);

@@ -10,13 +10,13 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests the {@code notify} section, which lists the commands to run when a VRRP instance changes state. */
 class HookReaderTest {
     private static VrrpConfig load(String notify) throws ConfigException {
         return new HoconLoader(Map.of(), () -> "h")
@@ -34,7 +34,7 @@ class HookReaderTest {
     }
 
     @Test
-    void userAndLimitHoldForAllHooksButThoseWithTheirOwn() throws ConfigException {
+    void appliesSectionUserAndTimeoutUnlessHookOverridesThem() throws ConfigException {
         NotifyConfig hooks = load("user = nobody, timeout = 1m, wait = 10s, any = [/bin/a, {command = \"/bin/b c\"}],"
                         + " stop = [{command = [/bin/d], user = root, timeout = off}]")
                 .instances()
@@ -43,19 +43,16 @@ class HookReaderTest {
 
         Optional<String> nobody = Optional.of("nobody");
         Optional<Duration> minute = Optional.of(Duration.ofMinutes(1));
-        assertThat(hooks)
-                .isEqualTo(new NotifyConfig(
-                        List.of(
-                                new Hook(Command.of("/bin/a"), nobody, minute, ScriptWritePolicy.ROOT),
-                                new Hook(Command.of("/bin/b", "c"), nobody, minute, ScriptWritePolicy.ROOT)),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        List.of(new Hook(
-                                Command.of("/bin/d"), Optional.of("root"), Optional.empty(), ScriptWritePolicy.ROOT)),
-                        Duration.ofSeconds(10),
-                        false,
-                        List.of()));
+        assertThat(hooks.any())
+                .containsExactly(
+                        new Hook(Command.of("/bin/a"), nobody, minute, ScriptWritePolicy.ROOT),
+                        new Hook(Command.of("/bin/b", "c"), nobody, minute, ScriptWritePolicy.ROOT));
+        assertThat(hooks.stop())
+                .containsExactly(
+                        new Hook(Command.of("/bin/d"), Optional.of("root"), Optional.empty(), ScriptWritePolicy.ROOT));
+        assertThat(hooks.all()).hasSize(3);
+        assertThat(hooks.longestWait()).hasSeconds(10);
+        assertThat(hooks.priorityChanges()).isFalse();
     }
 
     @ParameterizedTest
@@ -67,10 +64,10 @@ class HookReaderTest {
             any = [{ command = /bin/a, usr = root }] | any[0].usr     | UNKNOWN_KEY
             any = [{ command = a }]                  | any[0].command | MALFORMED
             """)
-    void whatIsWrongIsNamed(String notify, String key, FaultReason reason) {
-        ConfigException refused = catchThrowableOfType(ConfigException.class, () -> load(notify));
+    void reportsInvalidHookWithItsKey(String notify, String key, FaultReason reason) {
+        ConfigException error = catchThrowableOfType(ConfigException.class, () -> load(notify));
 
-        assertThat(refused.faults())
+        assertThat(error.faults())
                 .extracting(ConfigFault::key, ConfigFault::reason)
                 .containsExactly(tuple("holdfast.vrrp.instances.VI_1.notify." + key, reason));
     }

@@ -20,7 +20,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** keepalived's sync groups, and what is general. */
+/**
+ * Tests the import of keepalived's sync groups. Each test appends blocks to a file with two instances and a
+ * script.
+ */
 class ImporterGroupsTest {
     private static final String INSTANCES = """
             vrrp_instance VI_1 {
@@ -39,14 +42,14 @@ class ImporterGroupsTest {
             }
             """;
 
-    private static LoadedConfig load(String more) throws ConfigException {
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", INSTANCES + more);
+    private static LoadedConfig load(String extraBlocks) throws ConfigException {
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", INSTANCES + extraBlocks);
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "host").load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
 
     @Test
-    void aSyncGroupIsCarriedOver() throws ConfigException {
+    void convertsSyncGroup() throws ConfigException {
         LoadedConfig loaded = load("""
                 global_defs {
                   vrrp_startup_delay 5.5
@@ -70,22 +73,18 @@ class ImporterGroupsTest {
                 """);
 
         VrrpConfig vrrp = loaded.config().vrrp();
-        assertThat(vrrp.groups())
-                .containsExactly(new GroupConfig(
-                        "G1",
-                        List.of("VI_1", "VI_2"),
-                        ConfigFixtures.track(
-                                List.of(new TrackerReference("disk", -5, false)),
-                                List.of(new TrackerReference("eth5", 0, false))),
-                        new NotifyConfig(
-                                List.of(hook("/bin/any")),
-                                List.of(hook("/bin/master", "G1")),
-                                List.of(),
-                                List.of(),
-                                List.of(),
-                                NotifyConfig.DEFAULT_WAIT,
-                                true,
-                                List.of())));
+        assertThat(vrrp.groups()).singleElement().satisfies(group -> {
+            assertThat(group.name()).isEqualTo("G1");
+            assertThat(group.members()).containsExactly("VI_1", "VI_2");
+            assertThat(group.track().scripts()).containsExactly(new TrackerReference("disk", -5, false));
+            assertThat(group.track().interfaces()).containsExactly(new TrackerReference("eth5", 0, false));
+            assertThat(TrackerKind.values()).flatExtracting(group.track()::of).hasSize(2);
+            assertThat(group.hooks().any()).containsExactly(hook("/bin/any"));
+            assertThat(group.hooks().master()).containsExactly(hook("/bin/master", "G1"));
+            assertThat(group.hooks().all()).hasSize(2);
+            assertThat(group.hooks().longestWait()).isEqualTo(NotifyConfig.DEFAULT_WAIT);
+            assertThat(group.hooks().priorityChanges()).isTrue();
+        });
         assertThat(vrrp.startupDelay()).isEqualTo(Duration.ofMillis(5500));
         assertThat(vrrp.instances())
                 .extracting(instance -> instance.hooks().priorityChanges())
@@ -98,7 +97,7 @@ class ImporterGroupsTest {
     }
 
     @Test
-    void ofTwoBlocksWithOneNameTheFirstCounts() throws ConfigException {
+    void usesFirstOfTwoBlocksWithSameName() throws ConfigException {
         LoadedConfig loaded = load("""
                 vrrp_instance VI_1 {
                   no_such_keyword
@@ -132,7 +131,7 @@ class ImporterGroupsTest {
     }
 
     @Test
-    void aMemberThatIsNoInstanceIsLeftOut() throws ConfigException {
+    void dropsUnknownGroupMember() throws ConfigException {
         LoadedConfig loaded = load("vrrp_sync_group G1 {\n  group {\n    VI_1\n    VI_9\n  }\n}\n");
 
         assertThat(loaded.config().vrrp().groups())
@@ -146,7 +145,7 @@ class ImporterGroupsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "group {\nVI_9\n}\n"})
-    void aGroupWithoutMembersIsIgnored(String members) throws ConfigException {
+    void ignoresGroupWithoutMembers(String members) throws ConfigException {
         LoadedConfig loaded = load("vrrp_sync_group G1 {\n" + members + "}\n");
 
         assertThat(loaded.config().vrrp().groups()).isEmpty();
@@ -157,7 +156,7 @@ class ImporterGroupsTest {
     }
 
     @Test
-    void aFlagThatIsNeitherOnNorOffIsIgnored() throws ConfigException {
+    void ignoresInvalidBooleanFlag() throws ConfigException {
         LoadedConfig loaded = load("global_defs {\n  vrrp_notify_priority_changes maybe\n}\n");
 
         assertThat(loaded.config().vrrp().instances().getFirst().hooks().priorityChanges())
@@ -168,10 +167,10 @@ class ImporterGroupsTest {
                         "k.conf:16: global_defs: vrrp_notify_priority_changes: maybe is ignored with its keyword"));
     }
 
-    /** As a keepalived 2.2.7 does it that was watched: 1 is a file's usual weight. */
+    /** As observed with keepalived 2.2.7: in a group member, a file's default weight of 1 is treated as 0. */
     @ParameterizedTest
-    @CsvSource({"'', 0", "weight 0, 0", "weight 1, 0", "weight 5, ''"})
-    void aMemberTakesAFileWithoutAWeightForAFault(String weight, String counts) throws ConfigException {
+    @CsvSource({"'', true", "weight 0, true", "weight 1, true", "weight 5, false"})
+    void tracksOnlyUnweightedFilesInGroupMember(String weight, boolean isTracked) throws ConfigException {
         LoadedConfig loaded = load("""
                 track_file level {
                   file /run/level
@@ -193,13 +192,12 @@ class ImporterGroupsTest {
                 """.formatted(weight));
 
         TrackConfig track = loaded.config().vrrp().instances().getLast().track();
-        assertThat(track.files())
-                .isEqualTo(counts.isEmpty() ? List.of() : List.of(new TrackerReference("level", 0, false)));
+        assertThat(track.files()).isEqualTo(isTracked ? List.of(new TrackerReference("level", 0, false)) : List.of());
         assertThat(track.interfaces()).containsExactly(new TrackerReference("eth7", -50, false));
     }
 
     @Test
-    void aGroupWithAnOwnerHasNoWeights() throws ConfigException {
+    void dropsGroupWeightsIfMemberHasPriority255() throws ConfigException {
         LoadedConfig loaded = load("""
                 vrrp_instance VI_3 {
                   interface eth0
@@ -221,7 +219,7 @@ class ImporterGroupsTest {
     }
 
     @Test
-    void anInstanceIsInTheFirstOfItsGroupsAlone() throws ConfigException {
+    void assignsInstanceOnlyToItsFirstGroup() throws ConfigException {
         LoadedConfig loaded = load("""
                 vrrp_sync_group G1 {
                   group { VI_1 }
@@ -240,7 +238,7 @@ class ImporterGroupsTest {
     }
 
     @Test
-    void aNameMayHaveBlanks() throws ConfigException {
+    void replacesSpacesInNames() throws ConfigException {
         LoadedConfig loaded = load("""
                 vrrp_script "is it up" {
                   script /bin/true
@@ -269,7 +267,8 @@ class ImporterGroupsTest {
 
     @ParameterizedTest
     @CsvSource({"'', false", "sync_group_tracking_weight, true", "global_tracking, true"})
-    void aMemberIgnoresAScriptWithAWeight(String keyword, boolean counts) throws ConfigException {
+    void ignoresWeightedScriptOfMemberUnlessGroupAllowsWeights(String keyword, boolean isTracked)
+            throws ConfigException {
         LoadedConfig loaded = load("""
                 vrrp_script load {
                   script /bin/true
@@ -296,15 +295,15 @@ class ImporterGroupsTest {
                 """.formatted(keyword));
 
         assertThat(loaded.config().vrrp().instances().getLast().track().scripts())
-                .hasSize(counts ? 2 : 1);
+                .hasSize(isTracked ? 2 : 1);
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
                 .filteredOn(message -> message.contains("load can't take"))
-                .hasSize(counts ? 0 : 1);
+                .hasSize(isTracked ? 0 : 1);
     }
 
     @Test
-    void theOwnInterfaceOfAnInstanceHasNoWeight() throws ConfigException {
+    void ignoresWeightOfInstancesOwnInterface() throws ConfigException {
         KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", """
                 vrrp_instance VI_3 {
                   interface eth0

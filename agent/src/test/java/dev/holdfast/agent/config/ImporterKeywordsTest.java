@@ -16,9 +16,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** No keyword of keepalived is dropped in silence. */
+/**
+ * Checks that the importer knows every documented keepalived keyword, and drops none of them without a warning.
+ */
 class ImporterKeywordsTest {
-    /** The keywords of keepalived.conf(5), a line {@code BLOCK KEYWORD} each; of 2.2.7 to 2.4.3. */
+    /** The keywords of keepalived.conf(5) from versions 2.2.7 to 2.4.3, one {@code BLOCK KEYWORD} pair per line. */
+    private static final int KEYWORD_LINE = 6;
+
     private static final Path MAN_PAGE = Path.of("src/test/resources/keepalived/keywords.txt");
 
     static List<String> keywordsOfTheManPage() throws IOException {
@@ -27,7 +31,7 @@ class ImporterKeywordsTest {
                 .toList();
     }
 
-    private static Keyword keyword(String line) {
+    private static Keyword findKeyword(String line) {
         String[] words = line.split(" ", -1);
         Block block = Block.valueOf(words[0]);
         return Keywords.find(block, words[1])
@@ -35,7 +39,7 @@ class ImporterKeywordsTest {
     }
 
     @Test
-    void theTableHoldsTheKeywordsOfTheManPageAndNoOthers() throws IOException {
+    void knowsExactlyTheKeywordsOfTheManPage() throws IOException {
         assertThat(Keywords.all())
                 .extracting(keyword -> keyword.block() + " " + keyword.name())
                 .doesNotHaveDuplicates()
@@ -46,25 +50,26 @@ class ImporterKeywordsTest {
 
     @ParameterizedTest
     @MethodSource("keywordsOfTheManPage")
-    void eachKeywordIsCarriedOverOrNamedWithItsLine(String line) throws Exception {
-        Keyword keyword = keyword(line);
+    void convertsKeywordOrWarnsWithItsLine(String line) throws Exception {
+        Keyword keyword = findKeyword(line);
 
-        List<String> named = warnings(configurationWith(keyword)).stream()
-                .filter(warning -> warning.position().line() == 6)
+        List<String> messages = warnings(configurationWith(keyword)).stream()
+                .filter(warning -> warning.position().line() == KEYWORD_LINE)
                 .map(ConfigWarning::message)
                 .toList();
 
         if (keyword.outcome() == Outcome.LEFT_OUT) {
-            assertThat(named).anySatisfy(message -> assertThat(message).contains(keyword.name() + ": ", "is left out"));
+            assertThat(messages)
+                    .anySatisfy(message -> assertThat(message).contains(keyword.name() + ": ", "is left out"));
         }
-        assertThat(named)
+        assertThat(messages)
                 .allSatisfy(message -> assertThat(message).doesNotContain("not a known keyword", "does not belong"));
         if (keyword.outcome() != Outcome.LEFT_OUT) {
-            assertThat(named).allSatisfy(message -> assertThat(message).doesNotContain("is left out: "));
+            assertThat(messages).allSatisfy(message -> assertThat(message).doesNotContain("is left out: "));
         }
     }
 
-    /** All warnings, whether the file is good or not: the value will often be wrong. */
+    /** Returns the warnings even if the import fails, because the dummy value is invalid for many keywords. */
     private static List<ConfigWarning> warnings(String text) {
         try {
             return KeepalivedImporter.importText("k.conf", text).warnings();
@@ -73,7 +78,7 @@ class ImporterKeywordsTest {
         }
     }
 
-    /** A file with the keyword in line 6, where it belongs. */
+    /** Returns a file that has the keyword with a dummy value in its proper block, at {@link #KEYWORD_LINE}. */
     private static String configurationWith(Keyword keyword) {
         String head =
                 "vrrp_instance VI_1 {\ninterface eth0\nvirtual_router_id 51\nvirtual_ipaddress { 10.0.0.70/24 }\n";

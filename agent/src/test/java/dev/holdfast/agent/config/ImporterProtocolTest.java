@@ -2,6 +2,7 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
@@ -23,11 +24,18 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** keepalived's lines about how adverts travel and how others are dealt with. */
+/**
+ * Tests the import of keepalived's protocol settings: multicast and unicast, addresses, initial state and strict
+ * mode. The importer must reproduce keepalived's quirks, because both programs share a network during a
+ * migration.
+ */
 class ImporterProtocolTest {
+    /** Imports a file with the given lines in {@code global_defs} and in an otherwise minimal instance. */
     private static LoadedConfig load(String globals, String lines) throws ConfigException {
         KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", """
                 global_defs {
@@ -40,7 +48,6 @@ class ImporterProtocolTest {
                 %s
                 }
                 """.formatted(globals, lines));
-        // What was imported is good as it stands.
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "host").load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
@@ -56,18 +63,19 @@ class ImporterProtocolTest {
     }
 
     @Test
-    void multicastHasItsSourceAndGroup() throws ConfigException {
-        LoadedConfig own = load("vrrp_mcast_group4 224.0.0.98", "mcast_src_ip 10.0.0.60\nmcast_dst_ip 224.0.0.99");
-        LoadedConfig general = load("vrrp_mcast_group4 224.0.0.98\nvrrp_mcast_group6 ff02::98", "");
+    void convertsMulticastSourceAndGroup() throws ConfigException {
+        LoadedConfig perInstance =
+                load("vrrp_mcast_group4 224.0.0.98", "mcast_src_ip 10.0.0.60\nmcast_dst_ip 224.0.0.99");
+        LoadedConfig global = load("vrrp_mcast_group4 224.0.0.98\nvrrp_mcast_group6 ff02::98", "");
 
-        assertThat(spec(own).transport()).isEqualTo(multicast("10.0.0.60", "224.0.0.99"));
-        assertThat(spec(general).transport()).isEqualTo(multicast(null, "224.0.0.98"));
-        assertThat(own.warnings()).isEmpty();
-        assertThat(general.warnings()).isEmpty();
+        assertThat(spec(perInstance).transport()).isEqualTo(multicast("10.0.0.60", "224.0.0.99"));
+        assertThat(spec(global).transport()).isEqualTo(multicast(null, "224.0.0.98"));
+        assertThat(perInstance.warnings()).isEmpty();
+        assertThat(global.warnings()).isEmpty();
     }
 
     @Test
-    void unicastHasTtlsAndRanges() throws ConfigException {
+    void convertsUnicastTtlAndPeerTtlRanges() throws ConfigException {
         LoadedConfig loaded = load("", """
                 mcast_src_ip 10.0.0.60
                 unicast_peer {
@@ -78,21 +86,21 @@ class ImporterProtocolTest {
                 unicast_ttl 64
                 """);
 
-        assertThat(spec(loaded).transport())
-                .isEqualTo(new Transport.Unicast(
-                        Optional.of(IpAddress.parse("10.0.0.60")),
-                        List.of(
-                                new Transport.Peer(IpAddress.parse("10.9.0.61"), 250, 255),
-                                new Transport.Peer(IpAddress.parse("10.9.0.62"), 60, 64),
-                                new Transport.Peer(IpAddress.parse("10.9.0.63"), 0, 255)),
-                        64,
-                        true,
-                        false));
+        Transport.Unicast unicast = (Transport.Unicast) spec(loaded).transport();
+        assertThat(unicast.source()).contains(IpAddress.parse("10.0.0.60"));
+        assertThat(unicast.peers())
+                .containsExactly(
+                        new Transport.Peer(IpAddress.parse("10.9.0.61"), 250, 255),
+                        new Transport.Peer(IpAddress.parse("10.9.0.62"), 60, 64),
+                        new Transport.Peer(IpAddress.parse("10.9.0.63"), 0, 255));
+        assertThat(unicast.hopLimit()).isEqualTo(64);
+        assertThat(unicast.peersOnly()).isTrue();
+        assertThat(unicast.oldChecksum()).isFalse();
         assertThat(loaded.warnings()).isEmpty();
     }
 
     @Test
-    void oneListOfPeersServesAllHosts() throws ConfigException {
+    void removesOwnAddressAndDuplicatesFromPeers() throws ConfigException {
         LoadedConfig loaded =
                 load("", "unicast_src_ip 10.0.0.60/24\nunicast_peer {\n10.0.0.60\n10.0.0.61\n10.0.0.62\n10.0.0.61\n}");
 
@@ -102,7 +110,7 @@ class ImporterProtocolTest {
         assertThat(loaded.warnings()).isEmpty();
     }
 
-    /** Two hosts that don't list each other would both be MASTER. */
+    /** A stricter default than keepalived's could make two hosts with incomplete peer lists both MASTER. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             ''                     | ''                    | ''          | false
@@ -110,17 +118,17 @@ class ImporterProtocolTest {
             ''                     | check_unicast_src     | ''          | true
             ''                     | ''                    | min_ttl 250 | true
             """)
-    void anybodyIsHeardByUnicastUnlessTheSourceIsToBeChecked(
-            String globals, String line, String limit, boolean peersOnly) throws ConfigException {
+    void acceptsAnyUnicastSenderUnlessSourceCheckIsEnabled(String globals, String line, String limit, boolean peersOnly)
+            throws ConfigException {
         LoadedConfig loaded = load(globals, line + "\nunicast_peer {\n10.0.0.61 " + limit + "\n}");
 
         assertThat(((Transport.Unicast) spec(loaded).transport()).peersOnly()).isEqualTo(peersOnly);
         assertThat(loaded.warnings()).isEmpty();
     }
 
-    /** A keepalived up to 2.3.2 drops an advert with one address more than its own: two MASTERs. */
+    /** keepalived up to 2.3.2 drops packets with more addresses than its own, which would cause two MASTERs. */
     @Test
-    void theFirstAddressOfALineIsHeldAndAdvertisedAlone() throws ConfigException {
+    void usesOnlyFirstAddressOfLine() throws ConfigException {
         LoadedConfig loaded =
                 load("", "virtual_ipaddress {\n10.0.0.71 10.0.0.72\n}\nunicast_peer {\n10.0.0.61 10.0.0.62\n}");
 
@@ -147,14 +155,14 @@ class ImporterProtocolTest {
             10.0.0.71/33                         | 10.0.0.71/32 | 10.0.0.71/33 means /32
             10.0.0.71/255.255.255.0              | 10.0.0.71/32 | 10.0.0.71/255.255.255.0 means /32
             """)
-    void anAddressThatKeepalivedSkipsIsNotHeld(String line, String held, String warning) throws ConfigException {
+    void skipsAddressesThatKeepalivedSkips(String line, String expectedAddress, String warning) throws ConfigException {
         LoadedConfig loaded = load("", "virtual_ipaddress {\n" + line + "\n}");
 
         assertThat(spec(loaded).addresses().stream()
                         .skip(1)
                         .map(VipAddress::toString)
                         .toList())
-                .isEqualTo(held == null ? List.of() : List.of(held));
+                .isEqualTo(expectedAddress == null ? List.of() : List.of(expectedAddress));
         assertThat(loaded.warnings().stream().map(ConfigWarning::text).toList().toString())
                 .startsWith(warning == null ? "[]" : "[" + warning);
     }
@@ -164,7 +172,7 @@ class ImporterProtocolTest {
             unicast_src_ip 10.0.0.60 | unicast_src_ip | 10.0.0.60
             unicast_ttl 64           | unicast_ttl    |
             """)
-    void whatUnicastAloneHasIsNamedWithoutPeers(String line, String keyword, String source) throws ConfigException {
+    void warnsAboutUnicastSettingWithoutPeers(String line, String keyword, String source) throws ConfigException {
         LoadedConfig loaded = load("", line);
 
         assertThat(spec(loaded).transport()).isEqualTo(multicast(source, null));
@@ -173,21 +181,22 @@ class ImporterProtocolTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "node2", "fd00::61", "10.0.0.61,"})
-    void withoutAUsablePeerAdvertsAreMulticast(String peer) throws ConfigException {
+    void fallsBackToMulticastWithoutValidPeer(String peer) throws ConfigException {
         String lines = "unicast_peer {\n" + peer + "\n}\n";
         LoadedConfig loaded = load("", lines);
-        ConfigException refused =
+        ConfigException error =
                 catchThrowableOfType(ConfigException.class, () -> load("", lines + "unicast_fault_no_peer"));
 
         assertThat(spec(loaded).transport()).isEqualTo(multicast(null, null));
         assertThat(loaded.warnings()).extracting(ConfigWarning::reason).contains(WarningReason.NO_PEERS);
-        assertThat(refused.faults())
+        assertThat(error.faults())
                 .extracting(ConfigFault::key)
                 .containsExactly("vrrp_instance VI_1: unicast_fault_no_peer");
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            # global_defs                    | instance                   | expected flags, as in the parameter list
             ''                               | ''                         | false | true  | false | false
             vrrp_lower_prio_no_advert        | ''                         | true  | true  | false | false
             vrrp_lower_prio_no_advert        | lower_prio_no_advert off   | false | true  | false | false
@@ -199,29 +208,37 @@ class ImporterProtocolTest {
             vrrp_strict                      | strict_mode off            | false | true  | false | false
             ''                               | strict_mode                | true  | false | true  | false
             """)
-    void conductIsCarriedOver(
-            String globals, String line, boolean silent, boolean lastWord, boolean strict, boolean skip)
+    void convertsProtocolOptions(
+            String globals,
+            String line,
+            boolean lowerPriorityNoAdvert,
+            boolean higherPrioritySendAdvert,
+            boolean strict,
+            boolean skipAddressCheck)
             throws ConfigException {
         LoadedConfig loaded = load(globals, line);
 
-        assertThat(spec(loaded).rivals()).isEqualTo(new RivalPolicy(silent, lastWord));
-        assertThat(spec(loaded).receiveChecks()).isEqualTo(new ReceiveChecks(strict, skip));
+        assertThat(spec(loaded).rivals()).isEqualTo(new RivalPolicy(lowerPriorityNoAdvert, higherPrioritySendAdvert));
+        assertThat(spec(loaded).receiveChecks()).isEqualTo(new ReceiveChecks(strict, skipAddressCheck));
         assertThat(loaded.warnings()).isEmpty();
     }
 
-    /** A keepalived with a lower priority would go on as MASTER beside 100. */
+    static Stream<Arguments> statesAndPriorities() {
+        return Stream.of(
+                arguments("state MASTER", VrrpState.MASTER, 255, "takes 10.0.0.70 from any other"),
+                arguments("state BACKUP", VrrpState.BACKUP, 100, null),
+                arguments("state MASTER\npriority 90", VrrpState.MASTER, 90, null),
+                arguments("state master\npriority 90", VrrpState.BACKUP, 90, "master means BACKUP"),
+                arguments("state SLAVE", VrrpState.BACKUP, 100, "SLAVE means BACKUP"),
+                arguments("state MASTER\nstate BACKUP", VrrpState.MASTER, 255, "takes 10.0.0.70 from any other"));
+    }
+
+    /** In keepalived, {@code state MASTER} without a priority means priority 255, not the usual 100. */
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            state MASTER                 | MASTER | 255 | takes 10.0.0.70 from any other
-            state BACKUP                 | BACKUP | 100 |
-            state MASTER;priority 90     | MASTER | 90  |
-            state master;priority 90     | BACKUP | 90  | master means BACKUP
-            state SLAVE                  | BACKUP | 100 | SLAVE means BACKUP
-            state MASTER;state BACKUP    | MASTER | 255 | takes 10.0.0.70 from any other
-            """)
-    void theStateDecidesThePriorityIfNothingElseDoes(String lines, VrrpState state, int priority, String warning)
+    @MethodSource("statesAndPriorities")
+    void derivesDefaultPriorityFromState(String lines, VrrpState state, int priority, String warning)
             throws ConfigException {
-        LoadedConfig loaded = load("", lines.replace(";", "\n"));
+        LoadedConfig loaded = load("", lines);
 
         assertThat(spec(loaded).initialState()).isEqualTo(state);
         assertThat(spec(loaded).priority()).isEqualTo(priority);
@@ -230,7 +247,7 @@ class ImporterProtocolTest {
     }
 
     @Test
-    void nopreemptIsDroppedBesideTheStateMaster() throws ConfigException {
+    void ignoresNopreemptWithStateMaster() throws ConfigException {
         LoadedConfig master = load("", "state MASTER\npriority 100\nnopreempt");
         LoadedConfig backup = load("", "state BACKUP\npriority 100\nnopreempt");
 
@@ -244,9 +261,9 @@ class ImporterProtocolTest {
         assertThat(backup.warnings()).isEmpty();
     }
 
-    /** As in the sample that keepalived is installed with. */
+    /** keepalived's own sample configuration combines strict mode with settings that it forbids. */
     @Test
-    void whatStrictForbidsIsResetAndNamedAsKeepalivedDoes() throws ConfigException {
+    void resetsSettingsForbiddenByStrictModeWithWarning() throws ConfigException {
         LoadedConfig loaded = load("vrrp_strict\nvrrp_higher_prio_send_advert", """
                 state MASTER
                 priority 100
@@ -272,9 +289,9 @@ class ImporterProtocolTest {
                         "vrrp_instance VI_1: authentication");
     }
 
-    /** keepalived 2.2.5 to 2.3.4 run this, and its own sample has vrrp_strict. */
+    /** keepalived 2.2.5 to 2.3.4 accept this combination. */
     @Test
-    void unicastRunsInStrictMode() throws ConfigException {
+    void allowsUnicastInStrictMode() throws ConfigException {
         LoadedConfig loaded = load("vrrp_strict", "unicast_peer {\n10.0.0.61\n}");
 
         assertThat(spec(loaded).receiveChecks().strict()).isTrue();
@@ -282,17 +299,17 @@ class ImporterProtocolTest {
         assertThat(loaded.warnings()).isEmpty();
     }
 
-    private static LoadedConfig loadSecond(String globals, String lines) throws ConfigException {
+    private static LoadedConfig loadWithSecondInstance(String globals, String lines) throws ConfigException {
         return load(globals, "}\nvrrp_instance VI_2 {\ninterface eth0\nvirtual_router_id 52\n" + lines);
     }
 
     @Test
-    void version2IsIgnoredBelowAnAddressOfIpv6AndRefusedAboveIt() throws ConfigException {
+    void ignoresVersion2AfterIpv6AddressButRejectsItBefore() throws ConfigException {
         String addresses = "virtual_ipaddress { fe80::70/64 }\n";
-        LoadedConfig below = loadSecond("", addresses + "version 2");
-        LoadedConfig strict = loadSecond("vrrp_strict", "version 2\n" + addresses);
-        ConfigException above =
-                catchThrowableOfType(ConfigException.class, () -> loadSecond("", "version 2\n" + addresses));
+        LoadedConfig below = loadWithSecondInstance("", addresses + "version 2");
+        LoadedConfig strict = loadWithSecondInstance("vrrp_strict", "version 2\n" + addresses);
+        ConfigException above = catchThrowableOfType(
+                ConfigException.class, () -> loadWithSecondInstance("", "version 2\n" + addresses));
 
         assertThat(Stream.of(below, strict)
                         .map(loaded -> loaded.config().vrrp().specs().getLast().version()))
@@ -301,17 +318,20 @@ class ImporterProtocolTest {
     }
 
     @Test
-    void ofTwoVersionsTheFirstCounts() throws ConfigException {
+    void usesFirstOfTwoVersions() throws ConfigException {
         assertThat(spec(load("", "version 3\nversion 2")).version()).isEqualTo(VrrpVersion.V3);
     }
 
-    /** keepalived up to 2.2.8 takes any word behind it for on, and sends no password then. */
+    /**
+     * The line is ambiguous: keepalived up to 2.2.8 treats {@code vrrp_strict off} as on, and then sends no
+     * password.
+     */
     @Test
-    void strictOffIsRefusedBesideAPassword() throws ConfigException {
+    void rejectsStrictOffCombinedWithPassword() throws ConfigException {
         String password = "authentication {\nauth_type PASS\nauth_pass secret\n}";
-        ConfigException refused = catchThrowableOfType(ConfigException.class, () -> load("vrrp_strict off", password));
+        ConfigException error = catchThrowableOfType(ConfigException.class, () -> load("vrrp_strict off", password));
 
-        assertThat(refused.getMessage()).contains("global_defs: vrrp_strict", "10.0.0.70");
+        assertThat(error.getMessage()).contains("global_defs: vrrp_strict", "10.0.0.70");
         assertThat(spec(load("vrrp_strict off", "")).receiveChecks().strict()).isFalse();
         assertThat(spec(load("vrrp_strict off", "strict_mode off\n" + password)).authentication())
                 .isEqualTo(new Authentication.Pass("secret"));
@@ -319,15 +339,15 @@ class ImporterProtocolTest {
 
     @ParameterizedTest
     @CsvSource({"old_unicast_checksum, true", "old_unicast_checksum never, false", "'', false"})
-    void theChecksumOfOldPeersIsCarriedOver(String line, boolean old) throws ConfigException {
+    void convertsOldUnicastChecksum(String line, boolean oldChecksum) throws ConfigException {
         LoadedConfig loaded = load("vrrp_version 3", line + "\nunicast_peer {\n10.0.0.61\n}");
 
-        assertThat(((Transport.Unicast) spec(loaded).transport()).oldChecksum()).isEqualTo(old);
+        assertThat(((Transport.Unicast) spec(loaded).transport()).oldChecksum()).isEqualTo(oldChecksum);
         assertThat(loaded.warnings()).isEmpty();
     }
 
     @Test
-    void anAddressWithAndWithoutTheOwnInterfaceIsHeldOnce() throws ConfigException {
+    void deduplicatesAddressWithAndWithoutOwnDevice() throws ConfigException {
         LoadedConfig loaded =
                 load("", "virtual_ipaddress_excluded {\n10.0.0.70/24 dev eth0\n10.0.0.71/24\n10.0.0.71/24 dev eth0\n}");
 

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
@@ -18,15 +19,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Files that keepalived runs although something is wrong with them: they mean the same here, and a warning says what. */
+/**
+ * Tests the import of files with mistakes or unusual syntax that keepalived tolerates. The importer must give
+ * them the same meaning as keepalived does, and warn about each mistake.
+ */
 class ImporterSlipsTest {
-    private static final String BEGIN = """
+    /** A minimal instance without its closing brace, so that tests can append lines. */
+    private static final String OPEN_INSTANCE = """
             vrrp_instance VI_1 {
               interface eth0
               virtual_router_id 51
@@ -41,8 +49,8 @@ class ImporterSlipsTest {
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
 
-    /** The instances with their priorities and addresses. */
-    private static String held(LoadedConfig loaded) {
+    /** Describes each instance as {@code NAME PRIORITY ADDRESS...}. */
+    private static String describeInstances(LoadedConfig loaded) {
         return loaded.config().vrrp().specs().stream()
                 .map(spec -> spec.name() + " " + spec.priority() + " "
                         + spec.addresses().stream()
@@ -52,8 +60,9 @@ class ImporterSlipsTest {
     }
 
     @Test
-    void delaysAreCarriedOverExceptWrongOnes() throws ConfigException {
-        LoadedConfig loaded = load("interface_up_down_delays {\neth0 1.5 12\neth0.7 2\neth1 256\n}\n" + BEGIN + "}");
+    void convertsValidInterfaceDelaysAndWarnsAboutOthers() throws ConfigException {
+        LoadedConfig loaded =
+                load("interface_up_down_delays {\neth0 1.5 12\neth0.7 2\neth1 256\n}\n" + OPEN_INSTANCE + "}");
         assertThat(loaded.config().vrrp().engineSpec().linkDelays())
                 .isEqualTo(Map.of(
                         "eth0", new LinkDelay(Duration.ofMillis(1500), Duration.ofSeconds(12)),
@@ -62,61 +71,91 @@ class ImporterSlipsTest {
     }
 
     @Test
-    void theFirstHookForARivalCounts() throws ConfigException {
+    void usesFirstOfTwoLowerPriorityHooks() throws ConfigException {
         LoadedConfig loaded =
-                load(BEGIN + "notify_master_rx_lower_pri /bin/true\nnotify_master_rx_lower_pri /bin/false\n}");
+                load(OPEN_INSTANCE + "notify_master_rx_lower_pri /bin/true\nnotify_master_rx_lower_pri /bin/false\n}");
         assertThat(loaded.config().vrrp().instances().getFirst().hooks().rivalGone())
                 .extracting(hook -> hook.command().program())
                 .containsExactly(Path.of("/bin/true"));
     }
 
+    static Stream<Arguments> toleratedMistakes() {
+        return Stream.of(
+                arguments("priority 90", "VI_1 90 10.0.0.70", "has no } and ends with the file"),
+                arguments("priority 90\n}\n}", "VI_1 90 10.0.0.70", "is one too many"),
+                arguments(
+                        "unicast_peers {\n10.0.0.2\n}\npriority 90\n}",
+                        "VI_1 100 10.0.0.70",
+                        "so its } ends vrrp_instance"),
+                arguments(
+                        "}\nvrrp_instance VI 2 {\nvirtual_ipaddress {\n10.0.0.71\n}\n}",
+                        "VI_1 100 10.0.0.70",
+                        "needs exactly one name; this host will not hold 10.0.0.71"),
+                arguments(
+                        "mcast_src_ip node2\n}",
+                        "VI_1 100 10.0.0.70",
+                        "is ignored, as in keepalived: it is not a literal address"),
+                arguments(
+                        "virtual_ipaddress {\n10.0.0.70\n}\n}",
+                        "VI_1 100 10.0.0.70 10.0.0.70",
+                        "is listed twice, so it is advertised twice"),
+                arguments(
+                        "virtual_ipaddress_excluded {\n10.0.0.70\n}\npriority x\n}",
+                        "VI_1 100 10.0.0.70",
+                        "x means 100"),
+                arguments("notify ./n.sh\n}", "VI_1 100 10.0.0.70", "its path does not begin with /"),
+                arguments("notify \"/bin/n 'a\"\n}", "VI_1 100 10.0.0.70", "does not run, as in keepalived"),
+                arguments(
+                        "notify \"/bin/n\npriority 90\n}",
+                        "VI_1 90 10.0.0.70",
+                        "is ignored, as in keepalived: the quote is not closed"),
+                arguments("track_interface\neth1\n}\npriority 90\n}", "VI_1 90 10.0.0.70", "has no {"),
+                arguments("authentication }\npriority 90\n}", "VI_1 90 10.0.0.70", "has no {"),
+                arguments("priority 99.5\n}", "VI_1 100 10.0.0.70", "99.5 means 100"),
+                arguments("garp_master_repeat -1\n}", "VI_1 100 10.0.0.70", "-1 is ignored"),
+                arguments("garp_master_delay soon\n}", "VI_1 100 10.0.0.70", "soon means 0"),
+                arguments("mcast_dst_ip 10.0.0.5\n}", "VI_1 100 10.0.0.70", "is not a link-local multicast group"),
+                arguments(
+                        "virtual_ipaddress {\n10.0.0.71 brd +\n}\n}",
+                        "VI_1 100 10.0.0.70 10.0.0.71",
+                        "brd + needs a prefix"),
+                arguments(
+                        "strict_mode\ndown_timer_adverts 5\n}",
+                        "VI_1 100 10.0.0.70",
+                        "strict mode allows no down_timer_adverts"),
+                arguments("priority\u00A090\n}", "VI_1 100 10.0.0.70", "has a no-break space"));
+    }
+
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            priority 90                                        | VI_1 90 10.0.0.70   | has no } and ends with the file
-            priority 90;};}                                    | VI_1 90 10.0.0.70   | is one too many
-            unicast_peers {;10.0.0.2;};priority 90;}           | VI_1 100 10.0.0.70  | so its } ends vrrp_instance
-            };vrrp_instance VI 2 {;virtual_ipaddress {;10.0.0.71;};} | VI_1 100 10.0.0.70 | needs exactly one name; this host will not hold 10.0.0.71
-            mcast_src_ip node2;}                               | VI_1 100 10.0.0.70  | is ignored, as in keepalived: it is not a literal address
-            virtual_ipaddress {;10.0.0.70;};}                  | VI_1 100 10.0.0.70 10.0.0.70 | is listed twice, so it is advertised twice
-            virtual_ipaddress_excluded {;10.0.0.70;};priority x;} | VI_1 100 10.0.0.70 | x means 100
-            notify ./n.sh;}                                    | VI_1 100 10.0.0.70  | its path does not begin with /
-            notify "/bin/n 'a";}                               | VI_1 100 10.0.0.70  | does not run, as in keepalived
-            notify "/bin/n;priority 90;}                       | VI_1 90 10.0.0.70   | is ignored, as in keepalived: the quote is not closed
-            track_interface;eth1;};priority 90;}               | VI_1 90 10.0.0.70   | has no {
-            authentication };priority 90;}                     | VI_1 90 10.0.0.70   | has no {
-            priority 99.5;}                                    | VI_1 100 10.0.0.70  | 99.5 means 100
-            garp_master_repeat -1;}                            | VI_1 100 10.0.0.70  | -1 is ignored
-            garp_master_delay soon;}                           | VI_1 100 10.0.0.70  | soon means 0
-            mcast_dst_ip 10.0.0.5;}                            | VI_1 100 10.0.0.70  | is not a link-local multicast group
-            virtual_ipaddress {;10.0.0.71 brd +;};}            | VI_1 100 10.0.0.70 10.0.0.71 | brd + needs a prefix
-            strict_mode;down_timer_adverts 5;}                 | VI_1 100 10.0.0.70  | strict mode allows no down_timer_adverts
-            priority\u00A090;}                                 | VI_1 100 10.0.0.70  | has a no-break space
-            """)
-    void bracesNamesAndHooks(String lines, String held, String told) throws ConfigException {
-        LoadedConfig loaded = load(BEGIN + lines.replace(";", "\n").replace("\\u00A0", "\u00A0"));
+    @MethodSource("toleratedMistakes")
+    void toleratesMistakeWithWarning(String lines, String expectedInstances, String expectedWarning)
+            throws ConfigException {
+        LoadedConfig loaded = load(OPEN_INSTANCE + lines);
 
-        assertThat(held(loaded)).isEqualTo(held);
-        assertThat(loaded.warnings()).extracting(ConfigWarning::message).anyMatch(message -> message.contains(told));
+        assertThat(describeInstances(loaded)).isEqualTo(expectedInstances);
+        assertThat(loaded.warnings())
+                .extracting(ConfigWarning::message)
+                .anyMatch(message -> message.contains(expectedWarning));
     }
 
     @Test
-    void aBraceWithoutAKeywordIsIgnored() throws ConfigException {
-        assertThat(held(load("{\n}\n" + BEGIN + "}"))).isEqualTo("VI_1 100 10.0.0.70");
+    void ignoresBlockWithoutKeyword() throws ConfigException {
+        assertThat(describeInstances(load("{\n}\n" + OPEN_INSTANCE + "}"))).isEqualTo("VI_1 100 10.0.0.70");
     }
 
     @Test
-    void anAddressThatIsThereTwiceIsAdvertisedTwice() throws ConfigException {
-        assertThat(held(load(BEGIN.replace("/24\n", "/24\n10.0.0.70/24\n") + "}")))
+    void keepsDuplicateAddress() throws ConfigException {
+        assertThat(describeInstances(load(OPEN_INSTANCE.replace("/24\n", "/24\n10.0.0.70/24\n") + "}")))
                 .isEqualTo("VI_1 100 10.0.0.70 10.0.0.70");
     }
 
     @Test
-    void whatHasNoRoomInAnAdvertIsHeldAllTheSame() throws ConfigException {
-        String many = IntStream.rangeClosed(1, 100)
+    void excludesAddressesThatDoNotFitIntoOnePacket() throws ConfigException {
+        String addresses = IntStream.rangeClosed(1, 100)
                 .mapToObj(i -> "fd00::" + Integer.toHexString(i) + "/64\n")
                 .collect(Collectors.joining());
 
-        InstanceSpec spec = load(BEGIN.replace("10.0.0.70/24\n", many) + "}")
+        InstanceSpec spec = load(OPEN_INSTANCE.replace("10.0.0.70/24\n", addresses) + "}")
                 .config()
                 .vrrp()
                 .specs()
@@ -131,8 +170,8 @@ class ImporterSlipsTest {
     }
 
     @Test
-    void anOwnerIgnoresScriptsWithAWeight() throws ConfigException {
-        LoadedConfig loaded = load("vrrp_script load {\nscript /bin/true\nweight -20\n}\n" + BEGIN
+    void ignoresWeightedScriptsAtPriority255() throws ConfigException {
+        LoadedConfig loaded = load("vrrp_script load {\nscript /bin/true\nweight -20\n}\n" + OPEN_INSTANCE
                 + "priority 255\ntrack_script {\nload\n}\n}");
 
         assertThat(loaded.config().vrrp().instances().getFirst().track().scripts())
@@ -148,8 +187,8 @@ class ImporterSlipsTest {
             10.1.0.0/24 via 10.0.0.1 or 10.0.0.2 dev eth0                             | 10.1.0.0/24 nexthop via 10.0.0.1 dev eth0 nexthop via 10.0.0.2 dev eth0
             10.1.0.0/24 nexthop via 10.0.0.1 weight 1 nexthop via inet 10.0.0.2       | 10.1.0.0/24 nexthop via 10.0.0.1 nexthop via 10.0.0.2
             """)
-    void aRouteKeepsAllItsGateways(String line, String route) throws ConfigException {
-        assertThat(load(BEGIN + "virtual_routes {\n" + line + "\n}\n}")
+    void keepsAllGatewaysOfRoute(String line, String route) throws ConfigException {
+        assertThat(load(OPEN_INSTANCE + "virtual_routes {\n" + line + "\n}\n}")
                         .config()
                         .vrrp()
                         .specs()
@@ -172,8 +211,8 @@ class ImporterSlipsTest {
             /bin/curl http://a/?b=1&c=2     @ /bin/curl
             /bin/pgrep -f 'a.*|b'           @ /bin/pgrep
             """)
-    void aCommandGetsTheShellThatItsSyntaxNeeds(String line, String program) throws ConfigException {
-        assertThat(load("vrrp_script c {\nscript \"" + line + "\"\n}\n" + BEGIN + "}")
+    void selectsShellByCommandSyntax(String line, String program) throws ConfigException {
+        assertThat(load("vrrp_script c {\nscript \"" + line + "\"\n}\n" + OPEN_INSTANCE + "}")
                         .config()
                         .vrrp()
                         .scripts()
@@ -184,16 +223,18 @@ class ImporterSlipsTest {
     }
 
     @Test
-    void rulesMayHaveNamedTablesAndHostBits() {
+    void resolvesTableNamesAndClearsHostBitsInRules() {
         String rules = "virtual_rules {\nfrom 10.0.0.70/24 table isp\nto fd00:0:0:1::70/48 lookup isp\n}\n}";
-        ImportContext host = new ImportContext(Optional.of(_ -> "#7 isp\n200\tisp\n"), "host", Optional.empty());
-        assertThat(ConversionResult.of("k.conf", BEGIN + rules, host).hocon())
+        // The context's file reader supplies the content of iproute2's rt_tables.
+        ImportContext context = new ImportContext(Optional.of(_ -> "#7 isp\n200\tisp\n"), "host", Optional.empty());
+        assertThat(ConversionResult.of("k.conf", OPEN_INSTANCE + rules, context).hocon())
                 .contains("from 10.0.0.0/24 table 200", "to fd00::/48 table 200");
     }
 
     @Test
-    void theFirstWarningNamesStaticAddressesThatTheHostLoses() throws ConfigException {
-        assertThat(load("global_defs {\nrouter_id a\n}\n" + BEGIN + "}\nstatic_ipaddress {\n10.0.0.5/24 dev eth0\n}")
+    void warnsFirstAboutLostStaticAddresses() throws ConfigException {
+        assertThat(load("global_defs {\nrouter_id a\n}\n" + OPEN_INSTANCE
+                                + "}\nstatic_ipaddress {\n10.0.0.5/24 dev eth0\n}")
                         .warnings()
                         .getFirst()
                         .text())
@@ -201,9 +242,10 @@ class ImporterSlipsTest {
     }
 
     @Test
-    void theChecksumIsAsConfigured() throws ConfigException {
-        assertThat(load("global_defs {\nv3_checksum_as_v2\n}\n" + BEGIN + "}\n"
-                                + BEGIN.replace("VI_1", "VI_2")
+    void letsInstanceOverrideGlobalChecksumOption() throws ConfigException {
+        assertThat(load("global_defs {\nv3_checksum_as_v2\n}\n" + OPEN_INSTANCE + "}\n"
+                                + OPEN_INSTANCE
+                                        .replace("VI_1", "VI_2")
                                         .replace("51", "52")
                                         .replace("0.70", "0.71")
                                 + "v3_checksum_as_v2 off\n}")
@@ -215,12 +257,12 @@ class ImporterSlipsTest {
     }
 
     @Test
-    void theEnvironmentIsLookedUp() {
-        ImportContext setting = new ImportContext(
+    void expandsEnvironmentVariables() {
+        ImportContext context = new ImportContext(
                 Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("PRIO", "120"));
 
         ConversionResult conversion = ConversionResult.of(
-                "k.conf", BEGIN + "priority ${_ENV PRIO}\nmcast_src_ip 10.0.0.1${_ENV NO}\n}", setting);
+                "k.conf", OPEN_INSTANCE + "priority ${_ENV PRIO}\nmcast_src_ip 10.0.0.1${_ENV NO}\n}", context);
 
         assertThat(conversion.hocon()).contains("priority = 120", "10.0.0.1\"");
         assertThat(conversion.warnings())
@@ -231,20 +273,20 @@ class ImporterSlipsTest {
     }
 
     @Test
-    void theEnvironmentIsLookedUpInTheFileNameOfAKey() {
-        ImportContext host = new ImportContext(
+    void expandsEnvironmentVariableInKeyFileName() {
+        ImportContext context = new ImportContext(
                 Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("KEYS", "/run/keys"));
 
         ConversionResult conversion = ConversionResult.of(
-                "k.conf", BEGIN + "auth_hmac {\nkey 1 file:${_ENV KEYS}/one\nactive_key 1\n}\n}", host);
+                "k.conf", OPEN_INSTANCE + "auth_hmac {\nkey 1 file:${_ENV KEYS}/one\nactive_key 1\n}\n}", context);
 
         assertThat(conversion.faults()).isEmpty();
         assertThat(conversion.hocon()).contains("{ file = \"/run/keys/one\" }");
     }
 
     @Test
-    void whatIsLeftOutForOneReasonIsOneLineBehindWhatConcernsAddresses() throws ConfigException {
-        assertThat(load("global_defs {\nsmtp_server 10.0.0.1\nsmtp_connect_timeout 30\nsmtp_alert\n}\n" + BEGIN
+    void mergesWarningsWithSameCauseAndListsThemLast() throws ConfigException {
+        assertThat(load("global_defs {\nsmtp_server 10.0.0.1\nsmtp_connect_timeout 30\nsmtp_alert\n}\n" + OPEN_INSTANCE
                                 + "priority 300\n}")
                         .warnings())
                 .extracting(ConfigWarning::message)
@@ -256,11 +298,11 @@ class ImporterSlipsTest {
     }
 
     @Test
-    void aLineOfAnIncludedFileIsNamedWithItsFile(@TempDir Path folder) throws ConfigException, IOException {
+    void namesIncludedFileInMergedWarning(@TempDir Path folder) throws ConfigException, IOException {
         Path other = Files.writeString(folder.resolve("other.conf"), "smtp_alert\n");
         Path file = Files.writeString(
                 folder.resolve("k.conf"),
-                "global_defs {\nsmtp_server 10.0.0.1\ninclude " + other + "\n}\n" + BEGIN + "}");
+                "global_defs {\nsmtp_server 10.0.0.1\ninclude " + other + "\n}\n" + OPEN_INSTANCE + "}");
         assertThat(ConfigLoader.loadForCheck(file).warnings())
                 .extracting(ConfigWarning::message)
                 .anyMatch(message -> message.endsWith("; also line 1 of other.conf"));
@@ -269,12 +311,13 @@ class ImporterSlipsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"! Configuration File\n", "# a comment\n\n  global_defs {\n}\n", "@^other $X=1\n", "", "$X=1\n"})
-    void aKeepalivedConfIsRecognised(String head, @TempDir Path folder) throws ConfigException, IOException {
-        Path file = Files.writeString(folder.resolve("holdfast.conf"), head + BEGIN + "}\n");
+    void loadsKeepalivedConfRegardlessOfFileName(String head, @TempDir Path folder)
+            throws ConfigException, IOException {
+        Path file = Files.writeString(folder.resolve("holdfast.conf"), head + OPEN_INSTANCE + "}\n");
         Path including = Files.writeString(folder.resolve("other.conf"), "# as it is\ninclude " + file + "\n");
 
         assertThat(List.of(ConfigLoader.loadForCheck(file), ConfigLoader.loadForCheck(including)))
-                .extracting(ImporterSlipsTest::held)
+                .extracting(ImporterSlipsTest::describeInstances)
                 .containsOnly("VI_1 100 10.0.0.70");
     }
 
@@ -290,7 +333,7 @@ class ImporterSlipsTest {
                 "{",
                 ""
             })
-    void otherFilesAreHocon(String text) {
+    void detectsHocon(String text) {
         assertThat(ConfigLoader.isKeepalived(text)).isFalse();
     }
 
@@ -304,7 +347,7 @@ class ImporterSlipsTest {
                 "global_defs {",
                 "Configuration File for keepalived\nvrrp_instance A {"
             })
-    void aKeepalivedConfIsRecognisedWhateverComesFirst(String text) {
+    void detectsKeepalivedSyntax(String text) {
         assertThat(ConfigLoader.isKeepalived(text)).isTrue();
     }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.config.report.ConfigException;
@@ -17,13 +18,19 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What keepalived.conf can do besides keywords: include files, choose lines by host, define variables, quote. */
+/**
+ * Tests keepalived's preprocessor syntax: includes, {@code @host} conditions, variables, loops and quoting.
+ * Files are written to a temporary directory and imported for the host cube01.
+ */
 class ImporterSyntaxTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
     private static final String INSTANCE = """
@@ -35,6 +42,12 @@ class ImporterSyntaxTest {
             }
             """;
 
+    private enum MissingFileOutcome {
+        IGNORED,
+        WARNING,
+        FAULT
+    }
+
     @TempDir
     private Path folder;
 
@@ -44,15 +57,15 @@ class ImporterSyntaxTest {
         return Files.writeString(file, text);
     }
 
-    private KeepalivedImporter.Imported imported(String text) throws ConfigException, IOException {
+    private KeepalivedImporter.Imported importFile(String text) throws ConfigException, IOException {
         return KeepalivedImporter.importFile(write("keepalived.conf", text), "cube01");
     }
 
-    private VrrpConfig vrrp(String text) throws ConfigException, IOException {
-        return LOADER.load("imported", imported(text).hocon()).config().vrrp();
+    private VrrpConfig loadVrrp(String text) throws ConfigException, IOException {
+        return LOADER.load("imported", importFile(text).hocon()).config().vrrp();
     }
 
-    private ConfigException refused(String text) throws IOException {
+    private ConfigException importExpectingFailure(String text) throws IOException {
         Path file = write("keepalived.conf", text);
         ConfigException e =
                 catchThrowableOfType(ConfigException.class, () -> KeepalivedImporter.importFile(file, "cube01"));
@@ -61,7 +74,7 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void filesAreIncludedByPatternInTheirOrderAndRelativeToTheIncludingFile() throws Exception {
+    void includesGlobMatchesInOrderRelativeToIncludingFile() throws Exception {
         write("conf.d/20-b.conf", "include ../lib/{b,c}.conf\n");
         write("conf.d/10-a.conf", INSTANCE.replace("VI_1", "A").formatted("priority 10"));
         write("conf.d/.hidden.conf", "not_read\n");
@@ -79,7 +92,7 @@ class ImporterSyntaxTest {
                         .replace("0.70", "0.72")
                         .formatted(""));
 
-        KeepalivedImporter.Imported imported = imported("include conf.d/*.conf\n");
+        KeepalivedImporter.Imported imported = importFile("include conf.d/*.conf\n");
 
         assertThat(LOADER.load("imported", imported.hocon()).config().vrrp().specs())
                 .extracting(InstanceSpec::name)
@@ -88,10 +101,10 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void aFileIsIncludedInTheMiddleOfABlock() throws Exception {
+    void includesFileInsideBlock() throws Exception {
         write("vips.conf", "10.0.0.71\n10.0.0.72\n");
 
-        assertThat(vrrp(INSTANCE.replace("10.0.0.70/24", "\n include vips.conf\n")
+        assertThat(loadVrrp(INSTANCE.replace("10.0.0.70/24", "\n include vips.conf\n")
                                 .formatted(""))
                         .specs()
                         .getFirst()
@@ -100,10 +113,10 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void faultsAndWarningsNameTheIncludedFile() throws Exception {
+    void namesIncludedFileInFaultsAndWarnings() throws Exception {
         Path included = write("sub/one.conf", INSTANCE.formatted("unicast_fault_no_peer\n  prioritty 3"));
 
-        ConfigException e = refused("! first\ninclude sub/*.conf\n");
+        ConfigException e = importExpectingFailure("! first\ninclude sub/*.conf\n");
 
         assertThat(e.faults()).extracting(ConfigFault::position).hasToString("[" + included + ":5]");
         assertThat(e.warnings())
@@ -116,8 +129,8 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void aWarningIsShownAlsoWhenTheSlipItNamesMakesTheFileUseless() throws Exception {
-        ConfigException e = refused(
+    void keepsTypoWarningWhenImportFails() throws Exception {
+        ConfigException e = importExpectingFailure(
                 INSTANCE.replace("virtual_router_id", "virtual_routr_id").formatted(""));
 
         assertThat(e.faults()).extracting(ConfigFault::key).containsExactly("vrrp_instance VI_1: virtual_router_id");
@@ -127,10 +140,11 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void filesThatIncludeEachOtherAreAFaultAtTheLineThatClosesTheLoop() throws Exception {
+    void reportsIncludeCycleAtLineThatClosesIt() throws Exception {
         Path second = write("b.conf", "\ninclude keepalived.conf\n");
 
-        assertThat(refused("include b.conf\n" + INSTANCE.formatted("")).faults())
+        assertThat(importExpectingFailure("include b.conf\n" + INSTANCE.formatted(""))
+                        .faults())
                 .singleElement()
                 .satisfies(fault -> {
                     assertThat(fault.position()).hasToString(second + ":2");
@@ -140,42 +154,43 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void filesAreIncludedInsideEachOtherToABoundedDepth() throws Exception {
+    void limitsIncludeDepth() throws Exception {
         for (int i = 0; i < 20; i++) {
             write("n" + i + ".conf", "include n" + (i + 1) + ".conf\n");
         }
-        assertThat(refused("include n0.conf\n" + INSTANCE.formatted("")).faults())
+        assertThat(importExpectingFailure("include n0.conf\n" + INSTANCE.formatted(""))
+                        .faults())
                 .singleElement()
                 .satisfies(fault -> assertThat(fault.reason()).isEqualTo(FaultReason.OUT_OF_RANGE));
     }
 
     @ParameterizedTest
     @CsvSource({
-        "include nowhere.conf,   warning",
-        "includer nowhere.conf,  warning",
-        "include nowhere*.conf,  nothing",
-        "includem nowhere*.conf, nothing",
-        "includem nowhere.conf,  fault",
-        "includew nowhere*.conf, fault",
-        "'includeb {no,where}',  fault",
-        "includea nowhere*.conf, fault"
+        "include nowhere.conf,   WARNING",
+        "includer nowhere.conf,  WARNING",
+        "include nowhere*.conf,  IGNORED",
+        "includem nowhere*.conf, IGNORED",
+        "includem nowhere.conf,  FAULT",
+        "includew nowhere*.conf, FAULT",
+        "'includeb {no,where}',  FAULT",
+        "includea nowhere*.conf, FAULT"
     })
-    void whetherAMissingFileMattersDependsOnTheKeyword(String line, String outcome) throws Exception {
+    void handlesMissingFileAccordingToIncludeKeyword(String line, MissingFileOutcome outcome) throws Exception {
         String text = line + "\n" + INSTANCE.formatted("");
-        if (outcome.equals("fault")) {
-            assertThat(refused(text).faults()).isNotEmpty().allSatisfy(fault -> {
+        if (outcome == MissingFileOutcome.FAULT) {
+            assertThat(importExpectingFailure(text).faults()).isNotEmpty().allSatisfy(fault -> {
                 assertThat(fault.reason()).isEqualTo(FaultReason.UNREADABLE);
                 assertThat(fault.position().line()).isEqualTo(1);
             });
         } else {
-            assertThat(imported(text).warnings())
+            assertThat(importFile(text).warnings())
                     .extracting(ConfigWarning::reason)
-                    .isEqualTo(outcome.equals("warning") ? List.of(WarningReason.NOT_INCLUDED) : List.of());
+                    .isEqualTo(outcome == MissingFileOutcome.WARNING ? List.of(WarningReason.NOT_INCLUDED) : List.of());
         }
     }
 
     @Test
-    void linesForOtherHostsArePassedOver() throws Exception {
+    void skipsLinesForOtherHosts() throws Exception {
         String text = """
                 global_defs {
                   @cube02 vrrp_version 3
@@ -192,35 +207,35 @@ class ImporterSyntaxTest {
                   }""");
         Path file = write("keepalived.conf", text);
 
-        InstanceSpec first = vrrp(text).specs().getFirst();
-        InstanceSpec second = ConfigLoader.loadKeepalived(file, "cube02")
+        InstanceSpec cube01 = loadVrrp(text).specs().getFirst();
+        InstanceSpec cube02 = ConfigLoader.loadKeepalived(file, "cube02")
                 .config()
                 .vrrp()
                 .specs()
                 .getFirst();
-        InstanceSpec third = ConfigLoader.loadKeepalived(file, "cube03")
+        InstanceSpec cube03 = ConfigLoader.loadKeepalived(file, "cube03")
                 .config()
                 .vrrp()
                 .specs()
                 .getFirst();
 
-        assertThat(first.priority()).isEqualTo(110);
-        assertThat(first.preempt()).isTrue();
-        assertThat(first.preemptDelay()).hasSeconds(5);
-        assertThat(first.transport().toString())
+        assertThat(cube01.priority()).isEqualTo(110);
+        assertThat(cube01.preempt()).isTrue();
+        assertThat(cube01.preemptDelay()).hasSeconds(5);
+        assertThat(cube01.transport().toString())
                 .contains("10.0.0.61", "10.0.0.62")
                 .doesNotContain("10.0.0.60");
-        assertThat(second.priority()).isEqualTo(90);
-        assertThat(second.preempt()).isFalse();
-        assertThat(second.version().toString()).contains("3");
-        assertThat(third.priority()).isEqualTo(100);
+        assertThat(cube02.priority()).isEqualTo(90);
+        assertThat(cube02.preempt()).isFalse();
+        assertThat(cube02.version().toString()).contains("3");
+        assertThat(cube03.priority()).isEqualTo(100);
         assertThat(KeepalivedImporter.importFile(file, "cube01").hocon())
                 .contains("# Made for the host cube01; skipped lines for other hosts: line 2, line 9, line 10");
-        assertThat(imported(text).warnings()).isEmpty();
+        assertThat(importFile(text).warnings()).isEmpty();
     }
 
     @Test
-    void theHostsOwnNameIsTheDefaultOfTheCondition() throws Exception {
+    void usesShortHostNameAsDefaultConfigId() throws Exception {
         Path file = write(
                 "keepalived.conf", INSTANCE.formatted("@" + KeepalivedImporter.defaultConfigId() + " priority 7"));
 
@@ -234,31 +249,34 @@ class ImporterSyntaxTest {
         assertThat(KeepalivedImporter.defaultConfigId()).isNotEmpty().doesNotContain(".");
     }
 
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            $P=120                       | priority $P
-            $P=120 ! a comment           | priority ${P}
-            $A=2                         | priority 1${A}0
-            $P=${A}0;$A=12               | priority $P
-            $P=1;$P=120                  | priority $P
-            @cube01 $P=120;@x $P=1       | priority $P
-            $IF=@cube01                  | $IF priority 120
-            $LINE=priority 120           | $LINE
-            $LINES= \\;priority 7 \\;priority 120;;     | $LINES
-            $LINES= \\;# why \\;priority ${N} \\; \\;;$N=120 | $LINES
-            $EMPTY=                      | ${EMPTY}priority ${EMPTY}120
-            $NESTED= \\;priority $X;;$OUTER= \\;$X=120 \\;$NESTED;; | $OUTER
-            """)
-    void variablesAreReplacedWhereTheyAreUsed(String definitions, String use) throws Exception {
-        String text = definitions.replace(";", "\n") + "\n" + INSTANCE.formatted(use);
-
-        assertThat(vrrp(text).specs().getFirst().priority()).as(text).isEqualTo(120);
+    static Stream<Arguments> variablesThatYieldPriority120() {
+        return Stream.of(
+                arguments("$P=120", "priority $P"),
+                arguments("$P=120 ! a comment", "priority ${P}"),
+                arguments("$A=2", "priority 1${A}0"),
+                arguments("$P=${A}0\n$A=12", "priority $P"),
+                arguments("$P=1\n$P=120", "priority $P"),
+                arguments("@cube01 $P=120\n@x $P=1", "priority $P"),
+                arguments("$IF=@cube01", "$IF priority 120"),
+                arguments("$LINE=priority 120", "$LINE"),
+                arguments("$LINES= \\\npriority 7 \\\npriority 120\n\n", "$LINES"),
+                arguments("$LINES= \\\n# why \\\npriority ${N} \\\n \\\n\n$N=120", "$LINES"),
+                arguments("$EMPTY=", "${EMPTY}priority ${EMPTY}120"),
+                arguments("$NESTED= \\\npriority $X\n\n$OUTER= \\\n$X=120 \\\n$NESTED\n\n", "$OUTER"));
     }
 
-    /** Joined, the second line would be lost, and its address nobody's. */
+    @ParameterizedTest
+    @MethodSource("variablesThatYieldPriority120")
+    void expandsVariablesAtPointOfUse(String definitions, String use) throws Exception {
+        String text = definitions + "\n" + INSTANCE.formatted(use);
+
+        assertThat(loadVrrp(text).specs().getFirst().priority()).as(text).isEqualTo(120);
+    }
+
+    /** If other lines were joined too, the second line and its address would be lost. */
     @Test
-    void onlyDefinitionsGoOnBehindABackslash() throws Exception {
-        InstanceSpec spec = vrrp(INSTANCE.formatted("""
+    void continuesOnlyVariableDefinitionsAfterBackslash() throws Exception {
+        InstanceSpec spec = loadVrrp(INSTANCE.formatted("""
                         priority 90 \\
                         advert_int 3
                         virtual_ipaddress {
@@ -274,8 +292,8 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void aDefinitionOfManyLinesMakesManyInstances() throws Exception {
-        KeepalivedImporter.Imported imported = imported("""
+    void expandsMultilineVariableIntoSeveralInstances() throws Exception {
+        KeepalivedImporter.Imported imported = importFile("""
                 $INSTANCE= \\
                 vrrp_instance VI_${NUM} { \\
                     interface eth0.${NUM} \\
@@ -303,9 +321,9 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void whatIsPredefinedIsKnown() throws Exception {
+    void expandsPredefinedVariables() throws Exception {
         InstanceConfig instance =
-                vrrp("$_SUB=s\n" + INSTANCE.formatted("""
+                loadVrrp("$_SUB=s\n" + INSTANCE.formatted("""
                         authentication {
                           auth_type PASS
                           auth_pass a${_HASH}b${_BANG}c
@@ -317,14 +335,14 @@ class ImporterSyntaxTest {
                 .extracting(Hook::command)
                 .containsExactly(Command.of(folder.toAbsolutePath().normalize() + "/notify.sh", "cube01"));
         assertThat(instance.spec().authentication().toString()).doesNotContain("a#b!c");
-        assertThat(imported(INSTANCE.formatted("authentication {\nauth_type PASS\nauth_pass a${_HASH}b${_BANG}c\n}"))
+        assertThat(importFile(INSTANCE.formatted("authentication {\nauth_type PASS\nauth_pass a${_HASH}b${_BANG}c\n}"))
                         .hocon())
                 .contains("password = \"a#b!c\"");
     }
 
     @Test
-    void whatNobodyDefinedStaysAsItIs() throws Exception {
-        assertThat(vrrp("$X=1\n" + INSTANCE.formatted("notify \"/bin/sh -c 'echo $HOME ${Y}'\""))
+    void leavesUndefinedVariablesUnchanged() throws Exception {
+        assertThat(loadVrrp("$X=1\n" + INSTANCE.formatted("notify \"/bin/sh -c 'echo $HOME ${Y}'\""))
                         .instances()
                         .getFirst()
                         .hooks()
@@ -333,22 +351,25 @@ class ImporterSyntaxTest {
                 .containsExactly(Command.of("/bin/sh", "-c", "echo $HOME ${Y}"));
     }
 
+    static Stream<Arguments> recursiveVariables() {
+        return Stream.of(
+                arguments("$A=$A x", "$A"),
+                arguments("$A=${B}\n$B=${A}", "${A}"),
+                arguments("$A=${B}${B}\n$B=${A}${A}", "${A}"),
+                arguments("$A= \\\n$A \\\n$A\n\n", "$A"));
+    }
+
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            $A=$A x                           | $A
-            $A=${B};$B=${A}                   | ${A}
-            $A=${B}${B};$B=${A}${A}           | ${A}
-            $A= \\;$A \\;$A;;                 | $A
-            """)
-    void aVariableThatContainsItselfIsAFaultAndNotTheEndOfTheWorld(String definitions, String use) throws Exception {
-        assertThat(refused(definitions.replace(";", "\n") + "\n" + INSTANCE.formatted(use))
+    @MethodSource("recursiveVariables")
+    void rejectsRecursiveVariable(String definitions, String use) throws Exception {
+        assertThat(importExpectingFailure(definitions + "\n" + INSTANCE.formatted(use))
                         .faults())
                 .isNotEmpty()
                 .anySatisfy(fault -> assertThat(fault.accepted()).contains("contain itself"));
     }
 
     @Test
-    void aRandomNumberDiffersBetweenHostsAndSurvivesAReload() throws Exception {
+    void generatesRandomNumberThatIsStablePerHost() throws Exception {
         Path file = write("keepalived.conf", INSTANCE.formatted("priority ${_RANDOM 7 9}"));
         Set<Integer> priorities = new HashSet<>();
         for (int host = 0; host < 20; host++) {
@@ -366,17 +387,17 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void importWarnsFirstAboutACheckThatThisHostCannotRun() throws Exception {
+    void warnsFirstAboutCheckThatThisHostCannotRun() throws Exception {
         String text = "vrrp_script a {\nscript %s\n}\n" + INSTANCE.formatted("smtp_alert\ntrack_script { a }");
 
-        assertThat(imported(text.formatted("/bin/true")).warnings()).hasSize(1);
-        assertThat(imported(text.formatted("/no/check")).warnings().getFirst().message())
+        assertThat(importFile(text.formatted("/bin/true")).warnings()).hasSize(1);
+        assertThat(importFile(text.formatted("/no/check")).warnings().getFirst().message())
                 .contains("/no/check does not exist", "nobody holds");
     }
 
     @Test
-    void hugeAnnouncementNumbersAreCapped() throws Exception {
-        KeepalivedImporter.Imported imported = imported("global_defs {\nvrrp_garp_interval 60\n}\n"
+    void capsExcessiveAnnouncementSettings() throws Exception {
+        KeepalivedImporter.Imported imported = importFile("global_defs {\nvrrp_garp_interval 60\n}\n"
                 + INSTANCE.formatted("garp_master_repeat 5000\ngarp_master_delay 999999\ngarp_extra_if 999999"));
 
         assertThat(imported.warnings())
@@ -385,29 +406,35 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void aLoopbackAddressIsAcceptedExceptLocalhost() throws Exception {
+    void acceptsLoopbackAddressExceptLocalhost() throws Exception {
         String text = INSTANCE.formatted("");
 
-        assertThat(imported(text.replace("10.0.0.70/24", "127.0.0.2")).hocon()).contains("127.0.0.2");
-        assertThat(refused(text.replace("10.0.0.70/24", "127.0.0.1"))).hasMessageContaining("localhost");
+        assertThat(importFile(text.replace("10.0.0.70/24", "127.0.0.2")).hocon())
+                .contains("127.0.0.2");
+        assertThat(importExpectingFailure(text.replace("10.0.0.70/24", "127.0.0.1")))
+                .hasMessageContaining("localhost");
+    }
+
+    static Stream<Arguments> missingLines() {
+        return Stream.of(
+                arguments("interface", "unicast_src_ip 10.0.0.1\nunicast_peer { 10.0.0.2 }"),
+                arguments("virtual_ipaddress", "version 3\nno_virtual_ipaddress"));
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            interface         | unicast_src_ip 10.0.0.1;unicast_peer { 10.0.0.2 }
-            virtual_ipaddress | version 3;no_virtual_ipaddress
-            """)
-    void aMissingLineThatWouldMakeTwoMastersSaysSo(String missing, String lines) throws Exception {
-        String text = INSTANCE.replaceFirst(missing + " .*", "").formatted(lines.replace(';', '\n'));
+    @MethodSource("missingLines")
+    void explainsMissingLineThatWouldCauseTwoMasters(String missing, String lines) throws Exception {
+        String text = INSTANCE.replaceFirst(missing + " .*", "").formatted(lines);
 
-        assertThat(refused(text).faults())
+        assertThat(importExpectingFailure(text).faults())
                 .singleElement()
                 .satisfies(fault -> assertThat(fault.accepted()).contains("two hosts"));
     }
 
     @Test
-    void aSeededRandomNumberIsAFault() throws Exception {
-        assertThat(refused("global_defs {\nrandom_seed 1\n}\n" + INSTANCE.formatted("priority ${_RANDOM 1 5}"))
+    void rejectsSeededRandomNumber() throws Exception {
+        assertThat(importExpectingFailure(
+                                "global_defs {\nrandom_seed 1\n}\n" + INSTANCE.formatted("priority ${_RANDOM 1 5}"))
                         .faults())
                 .anySatisfy(fault -> assertThat(fault.key()).isEqualTo("${_RANDOM}"));
     }
@@ -423,8 +450,8 @@ class ImporterSyntaxTest {
             ~SEQ(A, 2) ~LST(B, 7, 8) 10.0.${A}.${B}         | 10.0.1.7,10.0.1.8,10.0.2.7,10.0.2.8
             ~SEQ(A, 8, $MAX) 10.0.0.${A}                    | 10.0.0.8,10.0.0.9
             """)
-    void aLineIsReadOnceForEachValue(String line, String addresses) throws Exception {
-        assertThat(vrrp("$MAX=9\n" + INSTANCE.formatted("virtual_ipaddress_excluded {\n" + line + "\n}"))
+    void repeatsLineForEachLoopValue(String line, String addresses) throws Exception {
+        assertThat(loadVrrp("$MAX=9\n" + INSTANCE.formatted("virtual_ipaddress_excluded {\n" + line + "\n}"))
                         .specs()
                         .getFirst()
                         .excludedAddresses())
@@ -445,8 +472,8 @@ class ImporterSyntaxTest {
                 "~LST({A}, {1, 2}) x",
                 "~SEQx(N, -3, -1) x"
             })
-    void aRepetitionThatIsMalformedIsLeftOut(String line) throws Exception {
-        assertThat(imported(INSTANCE.formatted("virtual_ipaddress_excluded {\n" + line + "\n}"))
+    void skipsMalformedLoopWithWarning(String line) throws Exception {
+        assertThat(importFile(INSTANCE.formatted("virtual_ipaddress_excluded {\n" + line + "\n}"))
                         .warnings())
                 .singleElement()
                 .satisfies(warning -> assertThat(warning.text()).contains("is left out, as in keepalived"));
@@ -465,22 +492,26 @@ class ImporterSyntaxTest {
             notify /bin/x\\#y                   | /bin/x#y
             notify "/bin/x {a}"                 | /bin/x,{a}
             """)
-    void commandsAreQuotedAsKeepalivedReadsThem(String line, String words) throws Exception {
-        assertThat(vrrp(INSTANCE.formatted(line)).instances().getFirst().hooks().any())
+    void splitsQuotedCommandsLikeKeepalived(String line, String words) throws Exception {
+        assertThat(loadVrrp(INSTANCE.formatted(line))
+                        .instances()
+                        .getFirst()
+                        .hooks()
+                        .any())
                 .singleElement()
                 .satisfies(hook -> assertThat(hook.command().argv()).containsExactly(words.split(",")));
     }
 
     @Test
-    void aPasswordIsTakenAsItStandsThere() throws Exception {
+    void keepsSpecialCharactersInPassword() throws Exception {
         for (String password : List.of("a'b", "a\\x41", "$ecret", "p@ss", "~tilde")) {
-            assertThat(imported(INSTANCE.formatted("authentication {\nauth_type PASS\nauth_pass " + password + "\n}"))
+            assertThat(importFile(INSTANCE.formatted("authentication {\nauth_type PASS\nauth_pass " + password + "\n}"))
                             .hocon())
                     .contains("password = \"" + password.replace("\\", "\\\\") + "\"");
         }
     }
 
-    /** Hosts with other passwords are MASTER both. */
+    /** If the password differed from keepalived's, the hosts would ignore each other and both become MASTER. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             ab"cd"    | ab
@@ -488,14 +519,14 @@ class ImporterSyntaxTest {
             "a b" c   | a b
             "a\\"b"    | a\\\\
             """)
-    void ofAPasswordWithQuotesInItTheFirstPartCounts(String written, String password) throws Exception {
-        assertThat(imported(INSTANCE.formatted("authentication {\nauth_type PASS\nauth_pass " + written + "\n}"))
+    void truncatesPasswordAtQuoteLikeKeepalived(String written, String password) throws Exception {
+        assertThat(importFile(INSTANCE.formatted("authentication {\nauth_type PASS\nauth_pass " + written + "\n}"))
                         .hocon())
                 .contains("password = \"" + password + "\"");
     }
 
     @Test
-    void aTextWithoutAFileIncludesNothingAndSaysSo() throws Exception {
+    void warnsAboutIncludeInTextWithoutFile() throws Exception {
         assertThat(KeepalivedImporter.importText("-", "include *\n" + INSTANCE.formatted(""))
                         .warnings())
                 .singleElement()

@@ -17,11 +17,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Files, processes and the FIFO of a keepalived.conf. */
+/**
+ * Tests the import of keepalived's health checks (tracked scripts, files and processes) and of its notify FIFO.
+ */
 class ImporterTrackersTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "host");
 
-    private static KeepalivedImporter.Imported imported(String text) throws ConfigException {
+    private static KeepalivedImporter.Imported importText(String text) throws ConfigException {
         return KeepalivedImporter.importText("k.conf", text);
     }
 
@@ -30,8 +32,8 @@ class ImporterTrackersTest {
     }
 
     @Test
-    void filesAndProcessesAreTrackedAsThere() throws ConfigException {
-        KeepalivedImporter.Imported imported = imported("""
+    void convertsFileAndProcessTrackers() throws ConfigException {
+        KeepalivedImporter.Imported imported = importText("""
                 global_defs {
                     vrrp_notify_fifo /run/vrrp.fifo
                 }
@@ -83,7 +85,7 @@ class ImporterTrackersTest {
         assertThat(track.of(TrackerKind.FILE))
                 .containsExactly(new TrackerReference("drain", -2, true), new TrackerReference("old", 3, true));
         assertThat(track.of(TrackerKind.PROCESS))
-                .as("a process that names no weight is a fault while it is down")
+                .as("a process without a weight gets weight 0, which means FAULT while it is down")
                 .containsExactly(new TrackerReference("lb", -10, true), new TrackerReference("plain", 0, false));
         assertThat(imported.hocon())
                 .contains("file = \"/run/drain file\"", "init-value = 7", "overwrite = true", "init-value = 0")
@@ -91,10 +93,10 @@ class ImporterTrackersTest {
                 .contains("quorum = 2", "quorum-max = 4", "fork-delay = 500ms", "terminate-delay = 2s");
     }
 
-    /** Tracked here alone, they would give up an address that keepalived holds. */
+    /** If only Holdfast tracked these entries, it could release an address that keepalived would keep. */
     @Test
-    void whatKeepalivedDoesNotTrackIsNotTracked() throws ConfigException {
-        KeepalivedImporter.Imported imported = imported("""
+    void ignoresTrackEntriesThatKeepalivedIgnores() throws ConfigException {
+        KeepalivedImporter.Imported imported = importText("""
                 vrrp_script a {
                     script /bin/a
                 }
@@ -141,29 +143,50 @@ class ImporterTrackersTest {
                         "19 eth1");
     }
 
-    /** With the same file on all hosts nobody would hold the address that keepalived holds. */
+    /** keepalived ignores such scripts. Tracking them would put all hosts with the same file into FAULT. */
     @Test
-    void aScriptThatTheHostCantRunTakesNoAddressAway(@TempDir Path folder) throws Exception {
+    void ignoresScriptsThatThisHostCannotRun(@TempDir Path folder) throws Exception {
         Path good = Files.writeString(folder.resolve("good"), "#!/bin/sh\n");
         Files.setPosixFilePermissions(good, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.writeString(folder.resolve("plain"), "#!/bin/sh\n");
-        StringBuilder text = new StringBuilder();
-        List<String> scripts = List.of("good", "plain", "gone", "noline", "nobody", "bare");
-        for (String name : scripts) {
-            text.append("vrrp_script " + name + " {\n")
-                    .append(
-                            switch (name) {
-                                case "noline" -> "user root";
-                                case "bare" -> "script \"true\"\nuser nobody";
-                                case "nobody" -> "script \"" + good + "\"\nuser no-such-user";
-                                default -> "script \"" + folder.resolve(name) + " 1\"\nuser root";
-                            })
-                    .append("\n}\n");
-        }
-        Path file = Files.writeString(
-                folder.resolve("keepalived.conf"),
-                text + "vrrp_instance VI_1 {\ninterface eth0\nvirtual_router_id 51\nvirtual_ipaddress {\n10.0.0.70\n}\n"
-                        + "track_script {\n" + String.join("\n", scripts) + "\n}\n}\n");
+        Path file = Files.writeString(folder.resolve("keepalived.conf"), """
+                vrrp_script good {
+                  script "%1$s/good 1"
+                  user root
+                }
+                vrrp_script plain {
+                  script "%1$s/plain 1"
+                  user root
+                }
+                vrrp_script gone {
+                  script "%1$s/gone 1"
+                  user root
+                }
+                vrrp_script noline {
+                  user root
+                }
+                vrrp_script nobody {
+                  script "%1$s/good"
+                  user no-such-user
+                }
+                vrrp_script bare {
+                  script "true"
+                  user nobody
+                }
+                vrrp_instance VI_1 {
+                  interface eth0
+                  virtual_router_id 51
+                  virtual_ipaddress { 10.0.0.70 }
+                  track_script {
+                    good
+                    plain
+                    gone
+                    noline
+                    nobody
+                    bare
+                  }
+                }
+                """.formatted(folder));
 
         LoadedConfig loaded = ConfigLoader.loadKeepalived(file, KeepalivedImporter.defaultConfigId());
 
@@ -183,26 +206,26 @@ class ImporterTrackersTest {
                                 .endsWith("true has no path; only scripts that run as root may omit it"));
         assertThat(load(KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId()))
                         .scripts())
-                .as("an import is for any host")
+                .as("importFile keeps the scripts, because its result may be used on another host")
                 .extracting(ScriptConfig::name)
                 .containsExactlyInAnyOrder("good", "plain", "gone", "nobody", "bare");
     }
 
     @ParameterizedTest
     @CsvSource({"/bin/a 80 eth0, 1", "\"/bin/a 80 eth0\", 3"})
-    void aScriptHasArgumentsOnlyInsideOfQuotes(String command, int words) throws ConfigException {
-        KeepalivedImporter.Imported imported = imported("vrrp_script a {\nscript " + command + "\n}\n");
+    void passesScriptArgumentsOnlyIfQuoted(String command, int wordCount) throws ConfigException {
+        KeepalivedImporter.Imported imported = importText("vrrp_script a {\nscript " + command + "\n}\n");
 
         assertThat(load(imported).scripts().getFirst().command().argv())
-                .isEqualTo(List.of("/bin/a", "80", "eth0").subList(0, words));
+                .isEqualTo(List.of("/bin/a", "80", "eth0").subList(0, wordCount));
         assertThat(imported.warnings().stream().map(ConfigWarning::text))
                 .filteredOn(text -> text.startsWith("/bin/a runs without \"80 eth0\""))
-                .hasSize(words == 1 ? 1 : 0);
+                .hasSize(wordCount == 1 ? 1 : 0);
     }
 
     @Test
-    void oneOfTwoFifosCounts() throws ConfigException {
-        KeepalivedImporter.Imported imported = imported("""
+    void usesOnlyOneOfTwoFifos() throws ConfigException {
+        KeepalivedImporter.Imported imported = importText("""
                 global_defs {
                     vrrp_notify_fifo /run/a
                     notify_fifo /run/b

@@ -2,6 +2,7 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.agent.config.TrackConfig.TrackerReference;
@@ -33,14 +34,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
+/**
+ * Tests the conversion of keepalived.conf files: complete samples from {@code src/test/resources/keepalived},
+ * then defaults, values, script users and error reporting.
+ */
 class KeepalivedImporterTest {
     private static final Path FIXTURES = Path.of("src/test/resources/keepalived");
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
-    /** A whole instance; %s is its line 5. */
+    /** A minimal instance. Tests insert lines at {@code %s}, which is line 5. */
     private static final String INSTANCE = """
             vrrp_instance VI_1 {
               interface eth0
@@ -58,10 +64,13 @@ class KeepalivedImporterTest {
         }
     }
 
-    /** The HOCON that was imported, and below it the warnings; {@code -Dgolden.update=true} writes the files anew. */
+    /**
+     * A golden file holds the HOCON followed by the warnings. Run with {@code -Dgolden.update=true} to regenerate
+     * it.
+     */
     @ParameterizedTest
     @MethodSource("fixtures")
-    void eachSeedConfigurationBecomesTheRecordedHocon(Path file) throws ConfigException, IOException {
+    void convertsSampleToGoldenFile(Path file) throws ConfigException, IOException {
         KeepalivedImporter.Imported imported =
                 KeepalivedImporter.importText(file.getFileName().toString(), Files.readString(file));
 
@@ -82,7 +91,7 @@ class KeepalivedImporterTest {
 
     @ParameterizedTest
     @MethodSource("fixtures")
-    void whatIsImportedLoadsToTheSameAsTheOriginal(Path file) throws ConfigException {
+    void loadsSameConfigFromImportAsFromOriginal(Path file) throws ConfigException {
         KeepalivedImporter.Imported imported =
                 KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId());
 
@@ -92,7 +101,7 @@ class KeepalivedImporterTest {
                                 KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId())
                                         .hocon())
                         .config());
-        LoadedConfig direct = asItRuns(file);
+        LoadedConfig direct = loadDirectly(file);
         assertThat(direct.config().vrrp())
                 .isEqualTo(LOADER.load("imported", imported.hocon()).config().vrrp());
         assertThat(imported.warnings())
@@ -102,35 +111,37 @@ class KeepalivedImporterTest {
                 .allSatisfy(warning -> assertThat(warning.position().file()).isEqualTo(file.toString()));
     }
 
-    /** Loaded for a host that has all the scripts. */
-    private static LoadedConfig asItRuns(Path file) throws ConfigException {
+    /** Loads a keepalived.conf directly, as on a host that can run all of its scripts. */
+    private static LoadedConfig loadDirectly(Path file) throws ConfigException {
         return KeepalivedImporter.load(
                 KeepalivedImporter.convert(file, KeepalivedImporter.defaultConfigId(), (_, _) -> Optional.empty()),
                 HoconLoader.ofThisHost());
     }
 
-    private static VrrpConfig vrrp(String fixture) throws ConfigException {
-        return asItRuns(FIXTURES.resolve(fixture)).config().vrrp();
+    private static VrrpConfig loadSample(String fixture) throws ConfigException {
+        return loadDirectly(FIXTURES.resolve(fixture)).config().vrrp();
     }
 
     @Test
-    void theDatabaseHostsSpeakUnicastAndTheFirstOwnsTheAddress() throws ConfigException {
-        InstanceSpec master = vrrp("postgres-master.conf").specs().getFirst();
-        InstanceSpec backup = vrrp("postgres-backup.conf").specs().getFirst();
+    void convertsUnicastPostgresSamples() throws ConfigException {
+        InstanceSpec master = loadSample("postgres-master.conf").specs().getFirst();
+        InstanceSpec backup = loadSample("postgres-backup.conf").specs().getFirst();
 
+        Optional<IpAddress> source = Optional.of(IpAddress.parse("10.0.1.62"));
+        List<Transport.Peer> peersWithAnyTtl = Stream.of("10.0.1.63", "10.0.1.64")
+                .map(peer -> new Transport.Peer(IpAddress.parse(peer), 0, 255))
+                .toList();
         assertThat(master)
                 .isEqualTo(InstanceSpec.builder("Postgres_VIP", "ens18", 51)
                         .priority(255)
                         .initialState(VrrpState.MASTER)
                         .addresses(List.of(VipAddress.parse("10.0.2.100/8")))
                         .transport(new Transport.Unicast(
-                                Optional.of(IpAddress.parse("10.0.1.62")),
-                                Stream.of("10.0.1.63", "10.0.1.64")
-                                        .map(peer -> new Transport.Peer(IpAddress.parse(peer), 0, 255))
-                                        .toList(),
-                                255,
-                                false,
-                                false))
+                                source,
+                                peersWithAnyTtl,
+                                /* hopLimit= */ 255,
+                                /* peersOnly= */ false,
+                                /* oldChecksum= */ false))
                         .authentication(new Authentication.Pass("Postgres"))
                         .vipLifetime(Duration.ofSeconds(4))
                         .build());
@@ -142,29 +153,31 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void theApiServerScriptIsCarriedOverWithAllItsNumbers() throws ConfigException {
-        VrrpConfig vrrp = vrrp("server-center.conf");
+    void convertsAllScriptSettingsOfApiServerSample() throws ConfigException {
+        VrrpConfig vrrp = loadSample("server-center.conf");
 
         assertThat(vrrp.scripts())
-                .containsExactly(new ScriptConfig(
-                        "apiserver",
+                .singleElement()
+                .returns("apiserver", ScriptConfig::name)
+                .returns(
                         Command.of("/usr/bin/curl", "-s", "-k", "https://localhost:6443/healthz", "-o", "/dev/null"),
-                        Duration.ofSeconds(5),
-                        Duration.ofSeconds(2),
-                        5,
-                        2,
-                        0,
-                        false,
-                        ScriptConfig.Init.UNKNOWN,
-                        Optional.of("root"),
-                        ScriptWritePolicy.EVERYBODY));
+                        ScriptConfig::command)
+                .returns(Duration.ofSeconds(5), ScriptConfig::interval)
+                .returns(Duration.ofSeconds(2), ScriptConfig::timeout)
+                .returns(5, ScriptConfig::rise)
+                .returns(2, ScriptConfig::fall)
+                .returns(0, ScriptConfig::weight)
+                .returns(false, ScriptConfig::reverse)
+                .returns(ScriptConfig.Init.UNKNOWN, ScriptConfig::init)
+                .returns(Optional.of("root"), ScriptConfig::user)
+                .returns(ScriptWritePolicy.EVERYBODY, ScriptConfig::writers);
         assertThat(vrrp.instances().getFirst().track().scripts())
                 .containsExactly(new TrackerReference("apiserver", 0, false));
     }
 
     @Test
-    void theClusterSampleHasOnlyAnExcludedAddressAndItsHooks() throws ConfigException {
-        InstanceConfig cluster = vrrp("cluster.conf").instances().getFirst();
+    void convertsExcludedAddressAndHooksOfClusterSample() throws ConfigException {
+        InstanceConfig cluster = loadSample("cluster.conf").instances().getFirst();
 
         assertThat(cluster.spec().virtualRouterId()).isEqualTo(1);
         assertThat(cluster.spec().addresses()).isEmpty();
@@ -197,7 +210,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void whatIsNotThereHasKeepalivedsDefaults() throws ConfigException {
+    void appliesKeepalivedDefaults() throws ConfigException {
         InstanceSpec spec = instance("").spec();
 
         assertThat(spec.priority()).isEqualTo(100);
@@ -207,7 +220,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void formDoesNotMatter() throws ConfigException {
+    void ignoresLayoutAndComments() throws ConfigException {
         VrrpConfig plain =
                 load(INSTANCE.formatted("notify \"/bin/x a\"")).config().vrrp();
 
@@ -239,7 +252,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void everyKeywordWithoutACounterpartIsNamedOnceWithItsLine() throws ConfigException {
+    void warnsOnceAboutEachUnsupportedKeyword() throws ConfigException {
         LoadedConfig loaded = load("""
                 global_defs {
                   router_id LVS
@@ -299,23 +312,27 @@ class KeepalivedImporterTest {
                         + " did you mean priority?");
     }
 
+    static Stream<Arguments> adjustedSettings() {
+        return Stream.of(
+                arguments("mcast_src_ip 10.0.0.5,", WarningReason.TRAILING_COMMA),
+                arguments("priority 150,", WarningReason.KEEPALIVED_MEANING),
+                arguments("advert_int 0.4", WarningReason.ROUNDED),
+                arguments("priority 1\npriority 2", WarningReason.REPEATED),
+                arguments("notify /a\nnotify /b", WarningReason.REPEATED),
+                arguments("unicast_peer {\n}", WarningReason.NO_PEERS),
+                arguments("notify_master \"/a > /b\"", WarningReason.SHELL_SCRIPT),
+                arguments("authentication {\nauth_type PASS\nauth_pass 123456789\n}", WarningReason.PASSWORD_CUT),
+                arguments("authentication {\nauth_type AH\n}", WarningReason.KEEPALIVED_MEANING),
+                arguments("authentication {\nauth_type PASS\n}", WarningReason.KEEPALIVED_MEANING),
+                arguments("authentication {\nauth_pass 12345678\n}", WarningReason.KEEPALIVED_MEANING),
+                arguments(
+                        "version 3\nauthentication {\nauth_type PASS\nauth_pass 1\n}", WarningReason.NOT_CARRIED_OVER));
+    }
+
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            mcast_src_ip 10.0.0.5,      | TRAILING_COMMA
-            priority 150,               | KEEPALIVED_MEANING
-            advert_int 0.4              | ROUNDED
-            priority 1;priority 2       | REPEATED
-            notify /a;notify /b         | REPEATED
-            unicast_peer {;}            | NO_PEERS
-            notify_master "/a > /b"     | SHELL_SCRIPT
-            authentication {;auth_type PASS;auth_pass 123456789;} | PASSWORD_CUT
-            authentication {;auth_type AH;}                       | KEEPALIVED_MEANING
-            authentication {;auth_type PASS;}                     | KEEPALIVED_MEANING
-            authentication {;auth_pass 12345678;}                 | KEEPALIVED_MEANING
-            version 3;authentication {;auth_type PASS;auth_pass 1;} | NOT_CARRIED_OVER
-            """)
-    void whatIsPutRightIsWarnedAbout(String lines, WarningReason reason) throws ConfigException {
-        LoadedConfig loaded = load(INSTANCE.formatted(lines.replace(";", "\n")));
+    @MethodSource("adjustedSettings")
+    void warnsAboutAdjustedSetting(String lines, WarningReason reason) throws ConfigException {
+        LoadedConfig loaded = load(INSTANCE.formatted(lines));
 
         assertThat(loaded.warnings()).singleElement().satisfies(warning -> {
             assertThat(warning.reason()).isEqualTo(reason);
@@ -325,46 +342,54 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void aSemicolonInTheUrlOfHaproxysStatisticsNeedsNoShell() throws ConfigException {
+    void doesNotUseShellForSemicolonInUrl() throws ConfigException {
         assertThat(load(INSTANCE.formatted("notify_master \"/usr/bin/curl http://127.0.0.1:8404/stats;csv\""))
                         .warnings())
                 .isEmpty();
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "advert_int 2, 2000",
-        "advert_int 1.5, 2000",
-        "advert_int 0.1, 1000",
-        "version 3;advert_int 0.1, 100",
-        "version 3;advert_int 0.014, 10",
-        "version 3;advert_int 0.001, 1000",
-        "version 3;advert_int 100, 40950",
-        "advert_int 300, 1000",
-        "advert_int 2s, 1000",
-        "version 3;advert_int 40.95, 40950"
-    })
-    void theIntervalIsRoundedAsKeepalivedDoes(String lines, long millis) throws ConfigException {
-        assertThat(instance(lines.replace(";", "\n")).spec().advertInterval()).isEqualTo(Duration.ofMillis(millis));
+    static Stream<Arguments> advertIntervals() {
+        return Stream.of(
+                arguments("advert_int 2", 2000),
+                arguments("advert_int 1.5", 2000),
+                arguments("advert_int 0.1", 1000),
+                arguments("version 3\nadvert_int 0.1", 100),
+                arguments("version 3\nadvert_int 0.014", 10),
+                arguments("version 3\nadvert_int 0.001", 1000),
+                arguments("version 3\nadvert_int 100", 40950),
+                arguments("advert_int 300", 1000),
+                arguments("advert_int 2s", 1000),
+                arguments("version 3\nadvert_int 40.95", 40950));
     }
 
-    /** It never takes the nearest limit, and never refuses the file. */
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            priority 300                        | priority = 100      | 300 means 100
-            priority 0                          | priority = 100      | 0 means 100
-            priority high                       | priority = 100      | high means 100
-            preempt_delay 300s                  | preempt-delay = 0s  | 300s means 0
-            version 4;priority 7                | priority = 7        | 4 is ignored
-            track_script {;s weight 254;}       | weight = 253        |
-            track_script {;s weight 300;}       | scripts = [s]       | 300 is ignored
-            }; vrrp_script t {;script /t;weight 300;interval 0;rise 0;fall 2x | weight = 253 | 2x means 2
-            }; vrrp_script t {;script /t;interval 0 | interval = 1s   | 0 means 1
-            """)
-    void aNumberThatKeepalivedDoesNotAcceptMeansWhatItMeansThere(String lines, String hocon, String warning)
-            throws ConfigException {
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importText(
-                "k.conf", "vrrp_script s {\nscript /s\n}\n" + INSTANCE.formatted(lines.replace(";", "\n")));
+    @MethodSource("advertIntervals")
+    void roundsAdvertIntervalLikeKeepalived(String lines, long millis) throws ConfigException {
+        assertThat(instance(lines).spec().advertInterval()).isEqualTo(Duration.ofMillis(millis));
+    }
+
+    static Stream<Arguments> invalidNumbers() {
+        return Stream.of(
+                arguments("priority 300", "priority = 100", "300 means 100"),
+                arguments("priority 0", "priority = 100", "0 means 100"),
+                arguments("priority high", "priority = 100", "high means 100"),
+                arguments("preempt_delay 300s", "preempt-delay = 0s", "300s means 0"),
+                arguments("version 4\npriority 7", "priority = 7", "4 is ignored"),
+                arguments("track_script {\ns weight 254\n}", "weight = 253", null),
+                arguments("track_script {\ns weight 300\n}", "scripts = [s]", "300 is ignored"),
+                arguments(
+                        "}\n vrrp_script t {\nscript /t\nweight 300\ninterval 0\nrise 0\nfall 2x",
+                        "weight = 253",
+                        "2x means 2"),
+                arguments("}\n vrrp_script t {\nscript /t\ninterval 0", "interval = 1s", "0 means 1"));
+    }
+
+    /** keepalived does not reject a file for an invalid number; it usually falls back to the default. */
+    @ParameterizedTest
+    @MethodSource("invalidNumbers")
+    void interpretsInvalidNumberLikeKeepalived(String lines, String hocon, String warning) throws ConfigException {
+        KeepalivedImporter.Imported imported =
+                KeepalivedImporter.importText("k.conf", "vrrp_script s {\nscript /s\n}\n" + INSTANCE.formatted(lines));
 
         assertThat(imported.hocon()).contains(hocon);
         assertThat(imported.warnings().stream()
@@ -375,7 +400,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void theGeneralVersionHoldsForThoseWithoutTheirOwn() throws ConfigException {
+    void appliesGlobalVersionToInstances() throws ConfigException {
         LoadedConfig loaded = load(INSTANCE.formatted("advert_int 0.25") + "global_defs {\nvrrp_version 3\n}\n");
 
         InstanceSpec spec = loaded.config().vrrp().specs().getFirst();
@@ -384,7 +409,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void ipv6BecomesVersion3() throws ConfigException {
+    void usesVersion3ForIpv6() throws ConfigException {
         LoadedConfig loaded = load("""
                 vrrp_instance six {
                   interface eth0
@@ -405,7 +430,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void trackersKeepTheirWeightsAndDirections() throws ConfigException {
+    void keepsTrackerWeightsAndReverseFlags() throws ConfigException {
         LoadedConfig loaded = load("""
                 vrrp_script a {
                   script "/bin/a"
@@ -428,14 +453,13 @@ class KeepalivedImporterTest {
                 }"""));
 
         VrrpConfig vrrp = loaded.config().vrrp();
-        assertThat(vrrp.instances().getFirst().track())
-                .isEqualTo(new TrackConfig(
-                        List.of(new TrackerReference("a", -20, true), new TrackerReference("b", 5, false)),
-                        List.of(new TrackerReference("eth1", -10, false), new TrackerReference("eth2", 0, false)),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        Optional.of(TrackConfig.SwarmTracking.AUTO)));
+        TrackConfig track = vrrp.instances().getFirst().track();
+        assertThat(track.scripts())
+                .containsExactly(new TrackerReference("a", -20, true), new TrackerReference("b", 5, false));
+        assertThat(track.interfaces())
+                .containsExactly(new TrackerReference("eth1", -10, false), new TrackerReference("eth2", 0, false));
+        assertThat(List.of(track.checks(), track.files(), track.processes())).allMatch(List::isEmpty);
+        assertThat(track.swarm()).contains(TrackConfig.SwarmTracking.AUTO);
         assertThat(vrrp.scripts().getFirst().init()).isEqualTo(ScriptConfig.Init.DOWN);
         assertThat(vrrp.scripts().get(1).command()).isEqualTo(Command.of("/usr/bin/env", "killall", "-0", "haproxy"));
         assertThat(vrrp.scripts().get(1).timeout()).isEqualTo(Duration.ofMillis(500));
@@ -444,7 +468,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void theUserOfAllScriptsRunsHooksTooUnlessTheyHaveTheirOwn() throws ConfigException {
+    void appliesGlobalScriptUserToHooksWithoutUser() throws ConfigException {
         LoadedConfig loaded = load("""
                 global_defs {
                   script_user nobody
@@ -466,7 +490,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void whereNobodyIsNamedTheHostsKeepalivedScriptUserRunsThem() {
+    void defaultsToKeepalivedScriptUserIfHostHasIt() {
         String text = "vrrp_script a {\nscript /bin/a\n}\n" + INSTANCE.formatted("notify /bin/n");
         ImportContext host = new ImportContext(Optional.empty(), "h", Optional.of("keepalived_script"));
 
@@ -478,7 +502,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void withScriptSecurityNothingRunsAsRootThatDoesNotSaySo() {
+    void doesNotDefaultToRootWithScriptSecurity() {
         String text = "global_defs {\nenable_script_security\n}\n" + INSTANCE.formatted("notify /bin/n");
 
         assertThat(ConversionResult.of("k.conf", text, new ImportContext(Optional.empty(), "h", Optional.empty()))
@@ -488,7 +512,7 @@ class KeepalivedImporterTest {
 
     @ParameterizedTest
     @CsvSource({"enable_script_security, ROOT", "vrrp_version 2, EVERYBODY"})
-    void whoMayChangeScriptsIsAsInKeepalived(String line, ScriptWritePolicy writers) throws ConfigException {
+    void derivesWritePolicyFromScriptSecurity(String line, ScriptWritePolicy writers) throws ConfigException {
         VrrpConfig vrrp = load("global_defs {\n" + line + "\n}\nvrrp_script a {\nscript /bin/a\n}\n"
                         + INSTANCE.formatted("track_script {\na\n}\nnotify /bin/n"))
                 .config()
@@ -501,7 +525,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void theUserOfAllScriptsGoesToThoseWithoutTheirOwn() throws ConfigException {
+    void appliesGlobalScriptUserToScriptsWithoutUser() throws ConfigException {
         LoadedConfig loaded = load("""
                 global_defs {
                   script_user nobody nogroup
@@ -520,32 +544,51 @@ class KeepalivedImporterTest {
                 .containsExactly(Optional.of("nobody:nogroup"), Optional.of("root"));
     }
 
+    static Stream<Arguments> invalidValues() {
+        return Stream.of(
+                arguments("priority", 5, "priority", null, FaultReason.MISSING, "a value"),
+                arguments(
+                        "virtual_routes {default {\n}\n}",
+                        5,
+                        "virtual_routes",
+                        "{...}",
+                        FaultReason.WRONG_TYPE,
+                        "not a block"),
+                arguments("virtual_router_id 256", 5, "virtual_router_id", "256", FaultReason.OUT_OF_RANGE, "1..255"),
+                arguments("interface a/b", 5, "interface", "a/b", FaultReason.MALFORMED, "1..15 characters"),
+                arguments(
+                        "unicast_src_ip 10.0.0.70\nunicast_peer {\n10.0.0.9\n}",
+                        5,
+                        "unicast_src_ip",
+                        "10.0.0.70",
+                        FaultReason.CONFLICT,
+                        "address of this host"),
+                arguments(
+                        "authentication {\nauth_type AH\nauth_pass 1\n}",
+                        5,
+                        "authentication: auth_type",
+                        "AH",
+                        FaultReason.MALFORMED,
+                        "two hosts would hold 10.0.0.70"),
+                arguments("interface $IF", 5, "interface", "$IF", FaultReason.MALFORMED, "defined above"),
+                arguments("notify_fault", 5, "notify_fault", null, FaultReason.MISSING, "a command"));
+    }
+
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            priority                      | 5 | priority            |           | MISSING      | a value
-            virtual_routes {default {;};}                  | 5 | virtual_routes            | {...}     | WRONG_TYPE   | not a block
-            virtual_router_id 256         | 5 | virtual_router_id   | 256       | OUT_OF_RANGE | 1..255
-            interface a/b                 | 5 | interface           | a/b       | MALFORMED    | 1..15 characters
-            unicast_src_ip 10.0.0.70;unicast_peer {;10.0.0.9;} | 5 | unicast_src_ip | 10.0.0.70 | CONFLICT | address of this host
-            authentication {;auth_type AH;auth_pass 1;} | 5 | authentication: auth_type | AH | MALFORMED | two hosts would hold 10.0.0.70
-            interface $IF                 | 5 | interface           | $IF       | MALFORMED    | defined above
-            notify_fault                  | 5 | notify_fault        |           | MISSING      | a command
-            """)
-    void aWrongValueIsNamedByKeywordAndLineOfTheOriginal(
+    @MethodSource("invalidValues")
+    void reportsInvalidValueWithOriginalKeywordAndLine(
             String lines, int line, String keyword, String value, FaultReason reason, String accepted) {
-        assertThat(faults(INSTANCE.formatted(lines.replace(";", "\n"))))
-                .singleElement()
-                .satisfies(fault -> {
-                    assertThat(fault.reason()).isEqualTo(reason);
-                    assertThat(fault.position()).hasToString("k.conf:" + line);
-                    assertThat(fault.key()).isEqualTo("vrrp_instance VI_1: " + keyword);
-                    assertThat(fault.value()).isEqualTo(value == null ? "" : value);
-                    assertThat(fault.accepted()).contains(accepted);
-                });
+        assertThat(faults(INSTANCE.formatted(lines))).singleElement().satisfies(fault -> {
+            assertThat(fault.reason()).isEqualTo(reason);
+            assertThat(fault.position()).hasToString("k.conf:" + line);
+            assertThat(fault.key()).isEqualTo("vrrp_instance VI_1: " + keyword);
+            assertThat(fault.value()).isEqualTo(value == null ? "" : value);
+            assertThat(fault.accepted()).contains(accepted);
+        });
     }
 
     @Test
-    void allFaultsComeAtOnceWithTheLinesOfTheOriginal() {
+    void reportsAllFaultsWithOriginalLines() {
         List<ConfigFault> faults = faults("""
                 vrrp_script s {
                   script "/bin/s 'a"
@@ -567,22 +610,25 @@ class KeepalivedImporterTest {
                         "4 MISSING vrrp_instance A: virtual_router_id");
     }
 
+    static Stream<Arguments> unbalancedBraces() {
+        return Stream.of(
+                arguments("vrrp_instance A {\npriority 1\nvrrp_instance B {\n}", 1),
+                arguments("vrrp_script a {\nscript b\nvrrp_instance B {\n}\n}", 1),
+                arguments("vrrp_instance A {\npriority {{ priority }}\n}", 2),
+                arguments("{% if x %}\nvrrp_instance A {\n}", 1));
+    }
+
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            vrrp_instance A {;priority 1;vrrp_instance B {;}  | 1
-            vrrp_script a {;script b;vrrp_instance B {;};}    | 1
-            vrrp_instance A {;priority {{ priority }};}       | 2
-            {% if x %};vrrp_instance A {;}                    | 1
-            """)
-    void bracesThatDontMatchAreNamedByLine(String lines, int line) {
-        assertThat(faults(lines.replace(";", "\n"))).anySatisfy(fault -> {
+    @MethodSource("unbalancedBraces")
+    void reportsUnbalancedBracesWithLine(String lines, int line) {
+        assertThat(faults(lines)).anySatisfy(fault -> {
             assertThat(fault.reason()).isEqualTo(FaultReason.SYNTAX);
             assertThat(fault.position().line()).isEqualTo(line);
         });
     }
 
     @Test
-    void noPasswordShowsInAMessage() throws ConfigException {
+    void hidesPasswordsInAllMessages() throws ConfigException {
         List<String> lines = List.of(
                 "auth_pass s3cr3tword",
                 "auth_pass \"s3cr3tword",
@@ -595,9 +641,9 @@ class KeepalivedImporterTest {
         List<String> messages = new ArrayList<>();
         for (String line : lines) {
             for (String type : List.of("PASS", "AH")) {
-                for (String more : List.of("", "\nnotify ./n", "\nversion 3")) {
+                for (String extraLine : List.of("", "\nnotify ./n", "\nversion 3")) {
                     String text =
-                            INSTANCE.formatted("authentication {\nauth_type " + type + "\n" + line + "\n}" + more);
+                            INSTANCE.formatted("authentication {\nauth_type " + type + "\n" + line + "\n}" + extraLine);
                     try {
                         KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", text);
                         imported.warnings().stream().map(ConfigWarning::message).forEach(messages::add);
@@ -615,7 +661,7 @@ class KeepalivedImporterTest {
     }
 
     @Test
-    void aFileThatIsNotThereIsAFault() {
+    void reportsMissingFile() {
         Path missing = Path.of("no-such.conf");
 
         assertThat(catchThrowableOfType(

@@ -23,32 +23,36 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Files as large as they may be, made to cost as much as they can: they are judged in bounded time, and refused. */
+/**
+ * Checks that pathological configurations of up to the maximum file size, in both keepalived and HOCON syntax,
+ * are loaded or rejected within a CPU time limit.
+ */
 @Timeout(120)
 class LargeConfigTest {
-    private static final int LARGEST = 1 << 20;
-    private static final Duration BOUND = Duration.ofSeconds(10);
+    private static final int MAX_FILE_SIZE = 1 << 20;
+    private static final Duration CPU_TIME_LIMIT = Duration.ofSeconds(10);
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-    private interface Judgement {
-        void judge() throws ConfigException;
+    private interface LoadAction {
+        void run() throws ConfigException;
     }
 
-    /** In time of the processor, so that a busy machine does not count. */
-    private static Optional<ConfigException> judgedInTime(Judgement judgement) {
+    /** Runs the action and returns its error, if any. The limit is on CPU time, so machine load does not affect it. */
+    private static Optional<ConfigException> loadWithinLimit(LoadAction action) {
         long before = THREADS.getCurrentThreadCpuTime();
-        Optional<ConfigException> refusal = Optional.empty();
+        Optional<ConfigException> error = Optional.empty();
         try {
-            judgement.judge();
+            action.run();
         } catch (ConfigException e) {
-            refusal = Optional.of(e);
+            error = Optional.of(e);
         }
-        assertThat(Duration.ofNanos(THREADS.getCurrentThreadCpuTime() - before)).isLessThan(BOUND);
-        return refusal;
+        assertThat(Duration.ofNanos(THREADS.getCurrentThreadCpuTime() - before)).isLessThan(CPU_TIME_LIMIT);
+        return error;
     }
 
-    private static String filled(String start, String piece) {
-        return start + piece.repeat((LARGEST - start.length()) / piece.length());
+    /** Repeats {@code piece} after {@code start} until the text has the maximum file size. */
+    private static String fillToMaxSize(String start, String piece) {
+        return start + piece.repeat((MAX_FILE_SIZE - start.length()) / piece.length());
     }
 
     static Stream<Arguments> keepalivedConfs() {
@@ -56,38 +60,41 @@ class LargeConfigTest {
         return Stream.of(
                 arguments(
                         "a long variable that contains itself",
-                        filled("$L=" + "x".repeat(16_000) + "\n$B=$B\n", "${L} $B\n")),
+                        fillToMaxSize("$L=" + "x".repeat(16_000) + "\n$B=$B\n", "${L} $B\n")),
                 arguments(
-                        "lines that define themselves", filled("$B= \\\n" + "$B \\\n".repeat(50_000) + "\n\n", "$B\n")),
-                arguments("one line that never ends", filled("", "a \\\n")),
-                arguments("braces alone", filled("", "{")),
-                arguments("braces of one line each", filled("", "{}\n")),
-                arguments("empty lines", filled("", "\n")),
+                        "lines that define themselves",
+                        fillToMaxSize("$B= \\\n" + "$B \\\n".repeat(50_000) + "\n\n", "$B\n")),
+                arguments("one line that never ends", fillToMaxSize("", "a \\\n")),
+                arguments("braces alone", fillToMaxSize("", "{")),
+                arguments("braces of one line each", fillToMaxSize("", "{}\n")),
+                arguments("empty lines", fillToMaxSize("", "\n")),
                 arguments("unknown keywords", "another-word\n".repeat(20_000)),
-                arguments("instances of no content", filled("", "vrrp_instance a {\n}\n")),
+                arguments("instances of no content", fillToMaxSize("", "vrrp_instance a {\n}\n")),
                 arguments("a variable with thousands of parameters", "${A" + words + "}\n${A" + words + "\n"));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("keepalivedConfs")
-    void aLargeKeepalivedConfIsJudgedInTime(String name, String text) {
-        judgedInTime(() -> KeepalivedImporter.importText("k.conf", text))
-                .ifPresent(refusal -> assertThat(refusal.faults()).isNotEmpty());
+    void finishesLargeKeepalivedConfInTime(String name, String text) {
+        loadWithinLimit(() -> KeepalivedImporter.importText("k.conf", text))
+                .ifPresent(error -> assertThat(error.faults()).isNotEmpty());
     }
 
     static Stream<Arguments> includes() {
         return Stream.of(
                 arguments("every file that is installed", "include /usr/*/*/*/*/*/*\n"),
                 arguments("braces in braces", "include " + "{a,b}".repeat(40) + "\n"),
-                arguments("thousands of alternatives", filled("$I=" + ",".repeat(8_000) + "\n", "include {${I}}\n")),
-                arguments("files that are not there", filled("", "include {a,b,c,d}.conf\n")));
+                arguments(
+                        "thousands of alternatives",
+                        fillToMaxSize("$I=" + ",".repeat(8_000) + "\n", "include {${I}}\n")),
+                arguments("files that are not there", fillToMaxSize("", "include {a,b,c,d}.conf\n")));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("includes")
-    void anIncludeOfTooMuchIsRefusedInTime(String name, String text, @TempDir Path folder) throws IOException {
+    void rejectsExcessiveIncludesInTime(String name, String text, @TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("k.conf"), text);
-        assertThat(judgedInTime(() -> KeepalivedImporter.importFile(file, "a")))
+        assertThat(loadWithinLimit(() -> KeepalivedImporter.importFile(file, "a")))
                 .get()
                 .extracting(Throwable::getMessage)
                 .asString()
@@ -95,30 +102,32 @@ class LargeConfigTest {
     }
 
     @Test
-    void aFifoInAPatternIsNotWaitedFor(@TempDir Path folder) throws Exception {
+    void doesNotBlockOnFifoMatchedByGlob(@TempDir Path folder) throws Exception {
         Path fifo = folder.resolve("fifo");
         assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
                 .isZero();
         Path file = Files.writeString(folder.resolve("k.conf"), "include " + folder + "/*/*\ninclude f*\n");
 
-        assertThat(judgedInTime(() -> KeepalivedImporter.importFile(file, "a"))).isEmpty();
+        assertThat(loadWithinLimit(() -> KeepalivedImporter.importFile(file, "a")))
+                .isEmpty();
     }
 
-    /** Each file includes all that come after it: read each time, that would be 2^40 files. */
+    /** Each of 40 files includes all later ones, so the number of reads would grow exponentially without a limit. */
     @Test
-    void filesThatIncludeAllOthersAreRefusedInTime(@TempDir Path folder) throws IOException {
+    void rejectsExponentialIncludesInTime(@TempDir Path folder) throws IOException {
         List<Integer> files = IntStream.range(0, 40).boxed().toList();
         for (int file : files) {
-            String all = files.stream()
+            String includes = files.stream()
                     .filter(other -> other > file)
                     .map("include %d.conf\n"::formatted)
                     .collect(Collectors.joining());
-            Files.writeString(folder.resolve(file + ".conf"), all);
-            Files.writeString(folder.resolve(file + ".hocon.conf"), all.replaceAll("(\\d+).conf", "\"$1.hocon.conf\""));
+            Files.writeString(folder.resolve(file + ".conf"), includes);
+            Files.writeString(
+                    folder.resolve(file + ".hocon.conf"), includes.replaceAll("(\\d+).conf", "\"$1.hocon.conf\""));
         }
-        assertThat(judgedInTime(() -> KeepalivedImporter.importFile(folder.resolve("0.conf"), "a")))
+        assertThat(loadWithinLimit(() -> KeepalivedImporter.importFile(folder.resolve("0.conf"), "a")))
                 .isPresent();
-        assertThat(judgedInTime(() -> new HoconLoader(Map.of(), () -> "a")
+        assertThat(loadWithinLimit(() -> new HoconLoader(Map.of(), () -> "a")
                         .load(folder.resolve("0.hocon.conf"), ConfigFileReader.read(folder.resolve("0.hocon.conf")))))
                 .get()
                 .extracting(Throwable::getMessage)
@@ -135,10 +144,11 @@ class LargeConfigTest {
                                         .mapToObj("k%d=1\n"::formatted)
                                         .collect(Collectors.joining())
                                 + "}"),
-                arguments("objects inside each other", filled("", "a{")),
-                arguments("lists inside each other", filled("holdfast=", "[")),
+                arguments("objects inside each other", fillToMaxSize("", "a{")),
+                arguments("lists inside each other", fillToMaxSize("holdfast=", "[")),
                 arguments(
-                        "many addresses", filled("holdfast.vrrp.instances.a.addresses=[", "10.0.0.1000000000,") + "a]"),
+                        "many addresses",
+                        fillToMaxSize("holdfast.vrrp.instances.a.addresses=[", "10.0.0.1000000000,") + "a]"),
                 arguments(
                         "many scripts",
                         "holdfast.vrrp.scripts {\n"
@@ -146,13 +156,13 @@ class LargeConfigTest {
                                         .mapToObj("s%d{}\n"::formatted)
                                         .collect(Collectors.joining())
                                 + "}"),
-                arguments("one long word", filled("holdfast.node=", "a")));
+                arguments("one long word", fillToMaxSize("holdfast.node=", "a")));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("hocons")
-    void aLargeHoconIsRefusedInTime(String name, String text) {
+    void rejectsLargeHoconInTime(String name, String text) {
         HoconLoader loader = new HoconLoader(Map.of(), () -> "a");
-        assertThat(judgedInTime(() -> loader.load("h.conf", text))).isPresent();
+        assertThat(loadWithinLimit(() -> loader.load("h.conf", text))).isPresent();
     }
 }

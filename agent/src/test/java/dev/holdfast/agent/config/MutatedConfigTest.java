@@ -15,11 +15,14 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whatever a file holds: it loads, or it is refused with faults that say where. Nothing else is ever thrown. */
+/**
+ * Applies seeded random edits to the sample configurations. Each result must either load or be rejected with a
+ * {@link ConfigException} that names the file; any other exception fails the test.
+ */
 class MutatedConfigTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
-    private static final int PER_SEED = 80;
-    private static final List<String> PIECES = List.of(
+    private static final int INPUTS_PER_SEED = 80;
+    private static final List<String> FRAGMENTS = List.of(
             "{",
             "}",
             "\"",
@@ -77,7 +80,7 @@ class MutatedConfigTest {
         return LongStream.range(0, 20);
     }
 
-    private static List<String> texts(Path folder, String suffix) throws IOException {
+    private static List<String> readSamples(Path folder, String suffix) throws IOException {
         List<String> texts = new ArrayList<>();
         try (var files = Files.list(folder)) {
             for (Path file :
@@ -90,12 +93,12 @@ class MutatedConfigTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aMutatedKeepalivedConfIsRefusedOrItsImportLoads(long seed) throws IOException {
+    void importsOrRejectsMutatedKeepalivedConf(long seed) throws IOException {
         Random random = new Random(seed);
-        List<String> originals = texts(Path.of("src/test/resources/keepalived"), ".conf");
-        int good = 0;
-        for (int i = 0; i < PER_SEED; i++) {
-            String text = mutated(originals.get(random.nextInt(originals.size())), random);
+        List<String> originals = readSamples(Path.of("src/test/resources/keepalived"), ".conf");
+        int importedCount = 0;
+        for (int i = 0; i < INPUTS_PER_SEED; i++) {
+            String text = mutate(originals.get(random.nextInt(originals.size())), random);
             KeepalivedImporter.Imported imported;
             try {
                 imported = KeepalivedImporter.importText("k.conf", text);
@@ -108,11 +111,11 @@ class MutatedConfigTest {
                 });
                 continue;
             }
-            good++;
+            importedCount++;
             assertLoads(imported.hocon(), text);
         }
-        // Else the property would say nothing about what loads.
-        assertThat(good).isGreaterThan(PER_SEED / 20);
+        // Some inputs must stay valid, or the test would never exercise a successful import.
+        assertThat(importedCount).isGreaterThan(INPUTS_PER_SEED / 20);
     }
 
     private static void assertLoads(String hocon, String original) {
@@ -125,24 +128,24 @@ class MutatedConfigTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void mutatedHoconLoadsOrIsRefused(long seed) throws IOException {
+    void loadsOrRejectsMutatedHocon(long seed) throws IOException {
         Random random = new Random(seed);
-        List<String> originals = new ArrayList<>(texts(Path.of("src/test/resources/config"), ".conf"));
-        originals.addAll(texts(Path.of("src/test/resources/keepalived/golden"), ".hocon"));
-        for (int i = 0; i < PER_SEED; i++) {
-            refusedOrLoaded(mutated(originals.get(random.nextInt(originals.size())), random));
+        List<String> originals = new ArrayList<>(readSamples(Path.of("src/test/resources/config"), ".conf"));
+        originals.addAll(readSamples(Path.of("src/test/resources/keepalived/golden"), ".hocon"));
+        for (int i = 0; i < INPUTS_PER_SEED; i++) {
+            assertLoadsOrIsRejected(mutate(originals.get(random.nextInt(originals.size())), random));
         }
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void randomBytesAreRefusedOrLoaded(long seed) {
+    void loadsOrRejectsRandomBytes(long seed) {
         Random random = new Random(seed);
-        for (int i = 0; i < PER_SEED; i++) {
+        for (int i = 0; i < INPUTS_PER_SEED; i++) {
             byte[] bytes = new byte[random.nextInt(200)];
             random.nextBytes(bytes);
             String text = ConfigFileReader.decode(bytes);
-            refusedOrLoaded(text);
+            assertLoadsOrIsRejected(text);
             try {
                 assertLoads(KeepalivedImporter.importText("k.conf", text).hocon(), text);
             } catch (ConfigException e) {
@@ -151,7 +154,7 @@ class MutatedConfigTest {
         }
     }
 
-    private static void refusedOrLoaded(String text) {
+    private static void assertLoadsOrIsRejected(String text) {
         try {
             assertThat(LOADER.load("h.conf", text).config()).isNotNull();
         } catch (ConfigException e) {
@@ -162,33 +165,35 @@ class MutatedConfigTest {
         }
     }
 
-    private static String mutated(String original, Random random) {
+    /** Applies one to four edits: deleting, inserting or replacing text, or swapping or copying lines. */
+    private static String mutate(String original, Random random) {
         StringBuilder text = new StringBuilder(original);
         int mutations = 1 + random.nextInt(4);
         for (int i = 0; i < mutations && text.length() > 0; i++) {
-            int at = random.nextInt(text.length());
+            int offset = random.nextInt(text.length());
             switch (random.nextInt(6)) {
-                case 0 -> text.delete(at, Math.min(text.length(), at + 1 + random.nextInt(12)));
-                case 1 -> text.insert(at, PIECES.get(random.nextInt(PIECES.size())));
-                case 2 -> text.setCharAt(at, (char) random.nextInt(128));
+                case 0 -> text.delete(offset, Math.min(text.length(), offset + 1 + random.nextInt(12)));
+                case 1 -> text.insert(offset, FRAGMENTS.get(random.nextInt(FRAGMENTS.size())));
+                case 2 -> text.setCharAt(offset, (char) random.nextInt(128));
                 case 3 -> swapLines(text, random);
                 case 4 -> {
-                    String line = line(text, random);
-                    text.insert(at, line);
+                    String line = randomLine(text, random);
+                    text.insert(offset, line);
                 }
                 default -> {
-                    int wordEnd = at;
+                    int wordEnd = offset;
                     while (wordEnd < text.length() && !Character.isWhitespace(text.charAt(wordEnd))) {
                         wordEnd++;
                     }
-                    text.replace(at, wordEnd, PIECES.get(random.nextInt(PIECES.size())));
+                    text.replace(offset, wordEnd, FRAGMENTS.get(random.nextInt(FRAGMENTS.size())));
                 }
             }
         }
+        // Encode and decode the text as a file would, which replaces unpaired surrogates.
         return new String(text.toString().getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
     }
 
-    private static String line(StringBuilder text, Random random) {
+    private static String randomLine(StringBuilder text, Random random) {
         String[] lines = text.toString().split("\n", -1);
         return lines[random.nextInt(lines.length)] + "\n";
     }

@@ -22,10 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The channel's configuration: where the secret comes from, and that nothing of it is ever shown. */
+/**
+ * Tests the {@code peers} section, which configures the channel between the agents, and that no message reveals
+ * a secret. The temporary directory also serves as systemd's credentials directory.
+ */
 class PeersReaderTest {
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
-    private static final String OLD = "an old secret that is long enough";
+    private static final String OLD_SECRET = "an old secret that is long enough";
 
     @TempDir
     Path folder;
@@ -51,26 +54,26 @@ class PeersReaderTest {
         return catchThrowableOfType(ConfigException.class, () -> load(peers)).faults();
     }
 
-    private Path file(String name, String text, String permissions) throws IOException {
+    private Path writeFile(String name, String text, String permissions) throws IOException {
         Path file = Files.writeString(folder.resolve(name), text);
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
     }
 
-    private static InetSocketAddress at(String address, int port) {
+    private static InetSocketAddress socketAddress(String address, int port) {
         return new InetSocketAddress(InetAddress.ofLiteral(address), port);
     }
 
     @Test
-    void withoutASecretItIsOff() throws Exception {
-        PeersConfig off = load("");
-        assertThat(off.isOn()).isFalse();
-        assertThat(off.listen()).isEqualTo(at("0.0.0.0", 9652));
+    void disablesChannelWithoutSecret() throws Exception {
+        PeersConfig peers = load("");
+        assertThat(peers.isOn()).isFalse();
+        assertThat(peers.listen()).isEqualTo(socketAddress("0.0.0.0", 9652));
     }
 
     @Test
-    void everyKeyArrivesAndNothingShowsTheSecret() throws Exception {
-        Path file = file("new", SECRET + "\n", "rw-------");
-        file("old", OLD + "\n", "r--r-----");
+    void readsAllKeysAndHidesSecretsInToString() throws Exception {
+        Path file = writeFile("new", SECRET + "\n", "rw-------");
+        writeFile("old", OLD_SECRET + "\n", "r--r-----");
 
         PeersConfig peers = load("""
                 listen = "[::]:7000", secret.file = "%s", other-secrets = [{ credential = old }, { file = "%s" }]
@@ -78,21 +81,21 @@ class PeersReaderTest {
                 """.formatted(file, file));
 
         assertThat(peers.isOn()).isTrue();
-        assertThat(peers.listen()).isEqualTo(at("::", 7000));
-        assertThat(peers.secrets()).containsExactly(ClusterSecret.parse(SECRET), ClusterSecret.parse(OLD));
+        assertThat(peers.listen()).isEqualTo(socketAddress("::", 7000));
+        assertThat(peers.secrets()).containsExactly(ClusterSecret.parse(SECRET), ClusterSecret.parse(OLD_SECRET));
         assertThat(peers.seeds())
                 .containsExactly(
-                        at("10.0.0.1", 7000),
-                        at("10.0.0.2", 7001),
-                        at("fd00::3", 7000),
-                        at("fd00::4", 7000),
-                        at("fd00::5", 7002));
-        assertThat(peers.toString()).doesNotContain(SECRET, OLD);
+                        socketAddress("10.0.0.1", 7000),
+                        socketAddress("10.0.0.2", 7001),
+                        socketAddress("fd00::3", 7000),
+                        socketAddress("fd00::4", 7000),
+                        socketAddress("fd00::5", 7002));
+        assertThat(peers.toString()).doesNotContain(SECRET, OLD_SECRET);
     }
 
     @Test
-    void aFileThatOthersMayReadIsRefused() throws Exception {
-        Path file = file("open", SECRET, "rw-r-----");
+    void rejectsSecretFileReadableByOthers() throws Exception {
+        Path file = writeFile("open", SECRET, "rw-r-----");
         assertThat(faults("secret.file = \"" + file + "\"")).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isEqualTo(FaultReason.UNREADABLE);
             assertThat(fault.message())
@@ -102,8 +105,8 @@ class PeersReaderTest {
     }
 
     @Test
-    void aShortSecretIsRefusedAndNotShown() throws Exception {
-        Path file = file("short", "s3cret", "rw-------");
+    void rejectsShortSecretWithoutRevealingIt() throws Exception {
+        Path file = writeFile("short", "s3cret", "rw-------");
         assertThat(faults("secret.file = \"" + file + "\""))
                 .singleElement()
                 .satisfies(fault -> assertThat(fault.message())
@@ -130,27 +133,27 @@ class PeersReaderTest {
             listen = "localhost:1"                                        | literal address
             seed = []                                                     | did you mean seeds
             """)
-    void whatIsWrongIsNamedAndNeverShown(String peers, String message) throws Exception {
-        file("c", SECRET, "rw-------");
+    void reportsInvalidSettingWithoutRevealingSecret(String peers, String message) throws Exception {
+        writeFile("c", SECRET, "rw-------");
         assertThat(faults(peers))
                 .anySatisfy(fault -> assertThat(fault.message()).contains(message))
                 .noneSatisfy(fault -> assertThat(fault.message()).contains(SECRET));
     }
 
     @Test
-    void whoeverOnlyJudgesIsWarnedOfASecretThatIsElsewhere() throws Exception {
-        LoadedConfig judged = loader().forCheck().load("f.conf", config("secret.file = \"/no/such/file\""));
-        assertThat(judged.config().peers().isOn()).isTrue();
-        assertThat(judged.warnings()).anySatisfy(warning -> {
+    void onlyWarnsAboutMissingSecretWhenValidating() throws Exception {
+        LoadedConfig loaded = loader().forCheck().load("f.conf", config("secret.file = \"/no/such/file\""));
+        assertThat(loaded.config().peers().isOn()).isTrue();
+        assertThat(loaded.warnings()).anySatisfy(warning -> {
             assertThat(warning.reason()).isEqualTo(WarningReason.KEY_MISSING);
             assertThat(warning.message()).contains("/no/such/file");
         });
         assertThat(faults("secret.file = \"/no/such/file\"")).isNotEmpty();
     }
 
-    /** The one would be waited for, the other cut off and so another secret than on the other hosts. */
+    /** Reading a FIFO would block, and truncating a long file would silently change the secret. */
     @Test
-    void aFifoOrALongFileIsNoSecret() throws Exception {
+    void rejectsFifoAndOversizedSecretFile() throws Exception {
         Path fifo = folder.resolve("fifo");
         assertThat(new ProcessBuilder("mkfifo", "-m", "600", fifo.toString())
                         .start()
@@ -159,7 +162,7 @@ class PeersReaderTest {
         assertThat(faults("secret.file = \"" + fifo + "\""))
                 .extracting(ConfigFault::accepted)
                 .containsExactly("a regular file");
-        Path large = file("large", "a".repeat(5000), "rw-------");
+        Path large = writeFile("large", "a".repeat(5000), "rw-------");
         assertThat(faults("secret.file = \"" + large + "\""))
                 .extracting(ConfigFault::accepted)
                 .containsExactly("a file of at most 4096 bytes");

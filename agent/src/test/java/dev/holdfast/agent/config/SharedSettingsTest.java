@@ -7,11 +7,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Tests that a joining host can protect itself from malicious settings sent by a cluster member. The instance
+ * name {@code A.1} contains a dot, to verify that key paths are quoted.
+ */
 class SharedSettingsTest {
-    private static SharedSettings received(String keys) throws ConfigException {
-        return SharedSettings.parse(
-                "holdfast { vrrp.instances.\"A.1\" { interface = e, virtual-router-id = 1, addresses = [10.0.0.70] }\n"
-                        + keys.replace("ROUTER", "vrrp.instances.\"A.1\"") + "}");
+    private static final String INSTANCE = "vrrp.instances.\"A.1\"";
+
+    private static SharedSettings parseReceived(String keys) throws ConfigException {
+        return SharedSettings.parse("holdfast { " + INSTANCE
+                + " { interface = e, virtual-router-id = 1, addresses = [10.0.0.70] }\n" + keys + "}");
     }
 
     @ParameterizedTest
@@ -19,14 +24,14 @@ class SharedSettingsTest {
             strings = {
                 "alerts.command = /evil",
                 "swarm.heal.restart-engine = [/evil]",
-                "ROUTER.notify.master = [/evil]",
+                INSTANCE + ".notify.master = [/evil]",
                 "vrrp.groups.G { members = [A.1], notify.any = [/evil] }",
-                "vrrp.scripts.s.command = /evil, ROUTER.track.scripts = [s]",
-                "vrrp.files.f { file = /evil, init-value = 1 }, ROUTER.track.files = [f]",
+                "vrrp.scripts.s.command = /evil, " + INSTANCE + ".track.scripts = [s]",
+                "vrrp.files.f { file = /evil, init-value = 1 }, " + INSTANCE + ".track.files = [f]",
                 "vrrp.notify.fifo = /evil"
             })
-    void whatActsAsRootIsShownAndCanBeLeftOut(String keys) throws ConfigException {
-        SharedSettings settings = received(keys);
+    void listsAndRemovesPrivilegedSettings(String keys) throws ConfigException {
+        SharedSettings settings = parseReceived(keys);
 
         assertThat(settings.commands()).anyMatch(line -> line.contains("/evil"));
         assertThat(settings.withoutCommands().text()).doesNotContain("/evil");
@@ -34,8 +39,8 @@ class SharedSettingsTest {
     }
 
     @Test
-    void aMemberCannotChooseThisHostsTokenOrEngine() throws ConfigException {
-        assertThat(received("peers.other-secrets = [{ file = /evil }], swarm.docker-host = \"unix:///evil\"")
+    void dropsReceivedSecretsAndDockerHost() throws ConfigException {
+        assertThat(parseReceived("peers.other-secrets = [{ file = /evil }], swarm.docker-host = \"unix:///evil\"")
                         .text())
                 .doesNotContain("/evil");
     }

@@ -11,8 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the key {@code track.swarm}, which makes a VRRP instance depend on the health of the local Swarm node. */
 class SwarmTrackingTest {
-    private static Optional<SwarmTracking> read(String value, String more) throws ConfigException {
+    private static Optional<SwarmTracking> read(String value, String extraConfig) throws ConfigException {
         String config = """
                 holdfast.vrrp.instances.VI_1 {
                   interface = eth0
@@ -21,7 +22,7 @@ class SwarmTrackingTest {
                   track.swarm = %s
                 }
                 %s
-                """.formatted(value, more);
+                """.formatted(value, extraConfig);
         return new HoconLoader(Map.of(), () -> "host")
                 .load("test.conf", config)
                 .config()
@@ -33,7 +34,7 @@ class SwarmTrackingTest {
     }
 
     @Test
-    void offOnAndAuto() throws ConfigException {
+    void readsOffOnAndAuto() throws ConfigException {
         assertThat(read("off", "")).isEmpty();
         assertThat(read("on", "")).contains(SwarmTracking.ON);
         assertThat(read("auto", "")).contains(SwarmTracking.AUTO);
@@ -42,7 +43,7 @@ class SwarmTrackingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"maybe", "{ weight = -5 }"})
-    void whatIsWrongIsNamed(String value) {
+    void rejectsInvalidValue(String value) {
         assertThatThrownBy(() -> read(value, ""))
                 .isInstanceOfSatisfying(
                         ConfigException.class,
@@ -52,7 +53,7 @@ class SwarmTrackingTest {
     }
 
     @Test
-    void aSwarmThatNobodyWatchesCanNotBeFollowed() {
+    void rejectsTrackingWhenSwarmIsDisabled() {
         assertThatThrownBy(() -> read("on", "holdfast.swarm.enabled = false"))
                 .isInstanceOfSatisfying(
                         ConfigException.class,

@@ -25,10 +25,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests how trackers (the health checks of VRRP instances) are defined, and how instances refer to them. */
 class TrackerReaderTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
     private static final Duration SECOND = Duration.ofSeconds(1);
 
+    /** Loads the tracker definitions together with one instance that has the given {@code track} section. */
     private static LoadedConfig load(String trackers, String track) throws ConfigException {
         return LOADER.load("test.conf", """
                 holdfast.vrrp {
@@ -43,101 +45,143 @@ class TrackerReaderTest {
                 """.formatted(trackers, track));
     }
 
-    private static TrackerConfig tracker(String text) throws ConfigException {
+    private static TrackerConfig loadTracker(String text) throws ConfigException {
         return load(text, "").config().vrrp().trackers().getFirst();
     }
 
     @Test
-    void whatIsLeftOutHasItsDefault() throws ConfigException {
-        assertThat(tracker("checks.api { http = \"https://localhost:6443/healthz\" }"))
-                .isEqualTo(new CheckConfig(
-                        "api",
-                        new CheckConfig.Http(URI.create("https://localhost:6443/healthz"), 200, 399, true),
-                        SECOND,
-                        SECOND,
-                        1,
-                        1,
-                        0,
-                        false));
-        assertThat(tracker("checks.db { tcp = \"127.0.0.1:5432\", interval = 3s }"))
-                .isEqualTo(new CheckConfig(
-                        "db",
-                        new CheckConfig.Tcp(InetSocketAddress.createUnresolved("127.0.0.1", 5432)),
-                        Duration.ofSeconds(3),
-                        Duration.ofSeconds(3),
-                        1,
-                        1,
-                        0,
-                        false));
-        assertThat(tracker("files.load { file = /run/load }"))
-                .isEqualTo(new FileConfig(
-                        "load", Path.of("/run/load"), Duration.ofMillis(250), Optional.empty(), false, 1, false));
-        assertThat(tracker("processes.lb { process = haproxy }"))
-                .isEqualTo(new ProcessConfig(
-                        "lb",
-                        List.of("haproxy"),
-                        false,
-                        ParamMatch.ANY,
-                        1,
-                        Optional.empty(),
-                        SECOND,
-                        Duration.ZERO,
-                        Duration.ZERO,
-                        0,
-                        false));
+    void appliesDefaultsToHttpCheck() throws ConfigException {
+        CheckConfig check = (CheckConfig) loadTracker("checks.api { http = \"https://localhost:6443/healthz\" }");
+
+        assertThat(check.target())
+                .isEqualTo(new CheckConfig.Http(
+                        URI.create("https://localhost:6443/healthz"), 200, 399, /* tlsVerify= */ true));
+        assertThat(check)
+                .returns("api", CheckConfig::name)
+                .returns(SECOND, CheckConfig::interval)
+                .returns(SECOND, CheckConfig::timeout)
+                .returns(1, CheckConfig::rise)
+                .returns(1, CheckConfig::fall)
+                .returns(0, CheckConfig::weight)
+                .returns(false, CheckConfig::reverse);
     }
 
     @Test
-    void everyKeyArrives() throws ConfigException {
-        assertThat(tracker("checks.c { http = \"http://[::1]:80/\", expect-status = 204..206, tls-verify = false,"
-                        + " interval = 2s, timeout = 500ms, rise = 3, fall = 4, weight = -20, reverse = true }"))
-                .isEqualTo(new CheckConfig(
-                        "c",
-                        new CheckConfig.Http(URI.create("http://[::1]:80/"), 204, 206, false),
-                        Duration.ofSeconds(2),
-                        Duration.ofMillis(500),
-                        3,
-                        4,
-                        -20,
-                        true));
-        assertThat(tracker("files.f { file = /run/f, init-value = -3, overwrite = true, weight = 254,"
-                        + " reverse = true }"))
-                .isEqualTo(new FileConfig(
-                        "f", Path.of("/run/f"), Duration.ofMillis(250), Optional.of(-3), true, 254, true));
-        assertThat(tracker(
-                        "processes.p { process = \"/usr/sbin/haproxy -f '/etc/my file'\", quorum = 2, quorum-max = 3,"
-                                + " param-match = initial, interval = 500ms, delay = 2s, terminate-delay = 4s, weight = -254,"
-                                + " reverse = true }"))
-                .isEqualTo(new ProcessConfig(
-                        "p",
-                        List.of("/usr/sbin/haproxy", "-f", "/etc/my file"),
-                        true,
-                        ParamMatch.INITIAL,
-                        2,
-                        Optional.of(3),
-                        Duration.ofMillis(500),
-                        Duration.ofSeconds(2),
-                        Duration.ofSeconds(4),
-                        -254,
-                        true));
-        assertThat(tracker("scripts.s { command = /bin/true, reverse = true, init = down }"))
-                .isEqualTo(ConfigFixtures.script(
-                        "s",
-                        Command.of("/bin/true"),
-                        SECOND,
-                        SECOND,
-                        1,
-                        1,
-                        0,
-                        true,
-                        ScriptConfig.Init.DOWN,
-                        Optional.empty()));
+    void defaultsTimeoutOfTcpCheckToInterval() throws ConfigException {
+        CheckConfig check = (CheckConfig) loadTracker("checks.db { tcp = \"127.0.0.1:5432\", interval = 3s }");
+
+        assertThat(check.target())
+                .isEqualTo(new CheckConfig.Tcp(InetSocketAddress.createUnresolved("127.0.0.1", 5432)));
+        assertThat(check)
+                .returns("db", CheckConfig::name)
+                .returns(Duration.ofSeconds(3), CheckConfig::interval)
+                .returns(Duration.ofSeconds(3), CheckConfig::timeout)
+                .returns(1, CheckConfig::rise)
+                .returns(1, CheckConfig::fall)
+                .returns(0, CheckConfig::weight)
+                .returns(false, CheckConfig::reverse);
+    }
+
+    @Test
+    void appliesDefaultsToFile() throws ConfigException {
+        assertThat((FileConfig) loadTracker("files.load { file = /run/load }"))
+                .returns("load", FileConfig::name)
+                .returns(Path.of("/run/load"), FileConfig::file)
+                .returns(Duration.ofMillis(250), FileConfig::interval)
+                .returns(Optional.empty(), FileConfig::initValue)
+                .returns(false, FileConfig::overwrite)
+                .returns(1, FileConfig::weight)
+                .returns(false, FileConfig::reverse);
+    }
+
+    @Test
+    void appliesDefaultsToProcess() throws ConfigException {
+        assertThat((ProcessConfig) loadTracker("processes.lb { process = haproxy }"))
+                .returns("lb", ProcessConfig::name)
+                .returns(List.of("haproxy"), ProcessConfig::process)
+                .returns(false, ProcessConfig::fullCommand)
+                .returns(ParamMatch.ANY, ProcessConfig::paramMatch)
+                .returns(1, ProcessConfig::quorum)
+                .returns(Optional.empty(), ProcessConfig::quorumMax)
+                .returns(SECOND, ProcessConfig::interval)
+                .returns(Duration.ZERO, ProcessConfig::forkDelay)
+                .returns(Duration.ZERO, ProcessConfig::terminateDelay)
+                .returns(0, ProcessConfig::weight)
+                .returns(false, ProcessConfig::reverse);
+    }
+
+    @Test
+    void readsAllKeysOfCheck() throws ConfigException {
+        CheckConfig check = (CheckConfig)
+                loadTracker("checks.c { http = \"http://[::1]:80/\", expect-status = 204..206, tls-verify = false,"
+                        + " interval = 2s, timeout = 500ms, rise = 3, fall = 4, weight = -20, reverse = true }");
+
+        assertThat(check.target())
+                .isEqualTo(new CheckConfig.Http(URI.create("http://[::1]:80/"), 204, 206, /* tlsVerify= */ false));
+        assertThat(check)
+                .returns("c", CheckConfig::name)
+                .returns(Duration.ofSeconds(2), CheckConfig::interval)
+                .returns(Duration.ofMillis(500), CheckConfig::timeout)
+                .returns(3, CheckConfig::rise)
+                .returns(4, CheckConfig::fall)
+                .returns(-20, CheckConfig::weight)
+                .returns(true, CheckConfig::reverse);
+    }
+
+    @Test
+    void readsAllKeysOfFile() throws ConfigException {
+        String text = "files.f { file = /run/f, init-value = -3, overwrite = true, weight = 254, reverse = true }";
+
+        assertThat((FileConfig) loadTracker(text))
+                .returns("f", FileConfig::name)
+                .returns(Path.of("/run/f"), FileConfig::file)
+                .returns(Duration.ofMillis(250), FileConfig::interval)
+                .returns(Optional.of(-3), FileConfig::initValue)
+                .returns(true, FileConfig::overwrite)
+                .returns(254, FileConfig::weight)
+                .returns(true, FileConfig::reverse);
+    }
+
+    @Test
+    void readsAllKeysOfProcess() throws ConfigException {
+        String text = "processes.p { process = \"/usr/sbin/haproxy -f '/etc/my file'\", quorum = 2, quorum-max = 3,"
+                + " param-match = initial, interval = 500ms, delay = 2s, terminate-delay = 4s, weight = -254,"
+                + " reverse = true }";
+
+        assertThat((ProcessConfig) loadTracker(text))
+                .returns("p", ProcessConfig::name)
+                .returns(List.of("/usr/sbin/haproxy", "-f", "/etc/my file"), ProcessConfig::process)
+                .returns(true, ProcessConfig::fullCommand)
+                .returns(ParamMatch.INITIAL, ProcessConfig::paramMatch)
+                .returns(2, ProcessConfig::quorum)
+                .returns(Optional.of(3), ProcessConfig::quorumMax)
+                .returns(Duration.ofMillis(500), ProcessConfig::interval)
+                .returns(Duration.ofSeconds(2), ProcessConfig::forkDelay)
+                .returns(Duration.ofSeconds(4), ProcessConfig::terminateDelay)
+                .returns(-254, ProcessConfig::weight)
+                .returns(true, ProcessConfig::reverse);
+    }
+
+    @Test
+    void readsScriptAndAppliesDefaults() throws ConfigException {
+        assertThat((ScriptConfig) loadTracker("scripts.s { command = /bin/true, reverse = true, init = down }"))
+                .returns("s", ScriptConfig::name)
+                .returns(Command.of("/bin/true"), ScriptConfig::command)
+                .returns(SECOND, ScriptConfig::interval)
+                .returns(SECOND, ScriptConfig::timeout)
+                .returns(1, ScriptConfig::rise)
+                .returns(1, ScriptConfig::fall)
+                .returns(0, ScriptConfig::weight)
+                .returns(true, ScriptConfig::reverse)
+                .returns(ScriptConfig.Init.DOWN, ScriptConfig::init)
+                .returns(Optional.empty(), ScriptConfig::user)
+                .returns(UnsafeScriptPath.ScriptWritePolicy.GROUP, ScriptConfig::writers);
     }
 
     @ParameterizedTest
     @CsvSource({"pi.hole, 127.0.0.1, 53", "pi.hole.@[::1], ::1, 53", "pi.hole@ns:5353, ns, 5353"})
-    void aDnsCheckMayNameItsServer(String text, String server, int port) throws ConfigException {
-        assertThat(((CheckConfig) tracker("checks.c.dns = \"" + text + "\"")).target())
+    void readsOptionalServerOfDnsCheck(String text, String server, int port) throws ConfigException {
+        assertThat(((CheckConfig) loadTracker("checks.c.dns = \"" + text + "\"")).target())
                 .isEqualTo(new CheckConfig.Dns(InetSocketAddress.createUnresolved(server, port), "pi.hole"));
     }
 
@@ -189,7 +233,7 @@ class TrackerReaderTest {
             notify { fifo = /run/ }                                            | notify.fifo            | MALFORMED
             notify { fifo = [/run/fifo] }                                      | notify.fifo            | WRONG_TYPE
             """)
-    void aWrongValueIsNamedAndNoPasswordShown(String text, String key, FaultReason reason) {
+    void reportsInvalidValueWithoutRevealingPassword(String text, String key, FaultReason reason) {
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> load(text, ""));
 
         assertThat(e).as(text).isNotNull();
@@ -201,7 +245,7 @@ class TrackerReaderTest {
     }
 
     @Test
-    void aReferenceOverridesWeightAndDirection() throws ConfigException {
+    void letsReferenceOverrideWeightAndReverse() throws ConfigException {
         TrackConfig track = load(
                         "files { a { file = /a, weight = 3, reverse = true }, b { file = /b } }",
                         "files = [a, { name = b, weight = -254, reverse = true }]")
@@ -216,7 +260,7 @@ class TrackerReaderTest {
     }
 
     @Test
-    void theFifoArrives() throws ConfigException {
+    void readsNotifyFifo() throws ConfigException {
         assertThat(load("notify.fifo = /run/holdfast/fifo", "").config().vrrp().fifo())
                 .contains(Path.of("/run/holdfast/fifo"));
         assertThat(load("", "").config().vrrp().fifo()).isEmpty();
@@ -224,7 +268,7 @@ class TrackerReaderTest {
 
     @ParameterizedTest
     @CsvSource({"checks, check", "files, file", "processes, process", "scripts, script"})
-    void aReferenceToNothingSaysWhatThereIs(String key, String kind) {
+    void rejectsReferenceToUndefinedTracker(String key, String kind) {
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> load("", key + " = [ghost]"));
 
         assertThat(e.faults()).singleElement().satisfies((ConfigFault fault) -> {
@@ -234,7 +278,7 @@ class TrackerReaderTest {
     }
 
     @Test
-    void whatNobodyTracksIsAWarning() throws ConfigException {
+    void warnsAboutUnusedTracker() throws ConfigException {
         assertThat(load("files.a { file = /a }, checks.c { tcp = \"h:1\" }", "checks = [c]")
                         .warnings())
                 .extracting(ConfigWarning::reason)

@@ -18,30 +18,37 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How adverts travel, and how an instance deals with others. */
+/**
+ * Tests the multicast, unicast and protocol options of a VRRP instance. Each test adds settings to a
+ * configuration with one IPv4 instance (VI_1) and one IPv6 instance (VI_6).
+ */
 class TransportReaderTest {
     private static final String INSTANCES = """
             holdfast.vrrp.instances.VI_1 { interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.70/24"] }
             holdfast.vrrp.instances.VI_6 { interface = eth0, virtual-router-id = 51, addresses = ["fe80::70"] }
             """;
 
-    private static LoadedConfig load(String more) throws ConfigException {
-        return new HoconLoader(Map.of(), () -> "host").load("test.conf", INSTANCES + more);
+    private static LoadedConfig load(String settings) throws ConfigException {
+        return new HoconLoader(Map.of(), () -> "host").load("test.conf", INSTANCES + settings);
     }
 
-    private static InstanceSpec spec(String more) throws ConfigException {
-        return load("holdfast.vrrp { " + more + " }").config().vrrp().specs().getFirst();
+    private static InstanceSpec loadIpv4Instance(String settings) throws ConfigException {
+        return load("holdfast.vrrp { " + settings + " }")
+                .config()
+                .vrrp()
+                .specs()
+                .getFirst();
     }
 
     @Test
-    void withoutAWordAdvertsGoToTheStandardGroup() throws ConfigException {
-        assertThat(spec("").transport()).isEqualTo(new Transport.Multicast(Optional.empty()));
-        assertThat(((Transport.Multicast) spec("").transport()).group(IpFamily.IPV4))
+    void defaultsToStandardMulticastGroup() throws ConfigException {
+        assertThat(loadIpv4Instance("").transport()).isEqualTo(new Transport.Multicast(Optional.empty()));
+        assertThat(((Transport.Multicast) loadIpv4Instance("").transport()).group(IpFamily.IPV4))
                 .hasToString("224.0.0.18");
     }
 
     @Test
-    void anInstanceHasItsOwnGroup() throws ConfigException {
+    void readsMulticastGroupPerInstance() throws ConfigException {
         List<InstanceSpec> specs = load("""
                         holdfast.vrrp {
                           instances.VI_6.multicast.group = "ff02::98"
@@ -58,8 +65,8 @@ class TransportReaderTest {
     }
 
     @Test
-    void peersAreAddressesOrHaveARange() throws ConfigException {
-        assertThat(spec("""
+    void readsUnicastPeersWithOptionalTtlRange() throws ConfigException {
+        assertThat(loadIpv4Instance("""
                         instances.VI_1.unicast {
                           peers = [10.0.0.61, { address = 10.9.0.62, min-ttl = 250, max-ttl = 254 }
                                    { address = 10.9.0.63, max-ttl = 64 }, { address = 10.0.0.64 }]
@@ -73,9 +80,9 @@ class TransportReaderTest {
                                 new Transport.Peer(IpAddress.parse("10.9.0.62"), 250, 254),
                                 new Transport.Peer(IpAddress.parse("10.9.0.63"), 0, 64),
                                 new Transport.Peer(IpAddress.parse("10.0.0.64"), 255, 255)),
-                        64,
-                        true,
-                        false));
+                        /* hopLimit= */ 64,
+                        /* peersOnly= */ true,
+                        /* oldChecksum= */ false));
     }
 
     @ParameterizedTest
@@ -95,11 +102,11 @@ class TransportReaderTest {
             instances.VI_1 { strict = on, initial-state = master }        | CONFLICT     | instances.VI_1.initial-state
             instances.VI_1 { strict = on, higher-prio-send-advert = on }  | CONFLICT     | instances.VI_1.higher-prio-send-advert
             """)
-    void whatIsWrongIsNamed(String more, FaultReason reason, String key) {
-        ConfigException refused =
-                catchThrowableOfType(ConfigException.class, () -> load("holdfast.vrrp { " + more + " }"));
+    void reportsInvalidSettingWithItsKey(String settings, FaultReason reason, String key) {
+        ConfigException error =
+                catchThrowableOfType(ConfigException.class, () -> load("holdfast.vrrp { " + settings + " }"));
 
-        assertThat(refused.faults()).singleElement().satisfies(fault -> {
+        assertThat(error.faults()).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isEqualTo(reason);
             assertThat(fault.key()).isEqualTo("holdfast.vrrp." + key);
         });
@@ -113,11 +120,16 @@ class TransportReaderTest {
             strict = on, skip-check-adv-addr = on                            | false | false | true  | true
             skip-check-adv-addr = on                                         | false | true  | false | true
             """)
-    void conductTowardsOthers(String more, boolean silent, boolean lastWord, boolean strict, boolean skip)
+    void readsProtocolOptions(
+            String settings,
+            boolean lowerPriorityNoAdvert,
+            boolean higherPrioritySendAdvert,
+            boolean strict,
+            boolean skipAddressCheck)
             throws ConfigException {
-        InstanceSpec spec = spec(more == null ? "" : "instances.VI_1 { " + more + " }");
+        InstanceSpec spec = loadIpv4Instance(settings == null ? "" : "instances.VI_1 { " + settings + " }");
 
-        assertThat(spec.rivals()).isEqualTo(new RivalPolicy(silent, lastWord));
-        assertThat(spec.receiveChecks()).isEqualTo(new ReceiveChecks(strict, skip));
+        assertThat(spec.rivals()).isEqualTo(new RivalPolicy(lowerPriorityNoAdvert, higherPrioritySendAdvert));
+        assertThat(spec.receiveChecks()).isEqualTo(new ReceiveChecks(strict, skipAddressCheck));
     }
 }

@@ -14,6 +14,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/**
+ * Tests the detection of scripts that a non-root user can change. Each test starts with {@code inner/check.sh}
+ * in a temporary directory, all writable only by root, and then loosens owners or permissions. The tests need
+ * root.
+ */
 class UnsafeScriptPathTest {
     private static final int NOBODY = 65_534;
 
@@ -24,76 +29,77 @@ class UnsafeScriptPathTest {
     private Path script;
 
     @BeforeEach
-    void aScriptOfRoots() throws IOException {
+    void createRootOwnedScript() throws IOException {
         assumeTrue("root".equals(System.getProperty("user.name")), "only root can give files to others");
         inner = Files.createDirectory(folder.resolve("inner"));
         script = Files.writeString(inner.resolve("check.sh"), "#!/bin/sh\n");
-        mode(folder, "rwxr-xr-x");
-        mode(inner, "rwxr-xr-x");
-        mode(script, "rwxr-xr-x");
+        chmod(folder, "rwxr-xr-x");
+        chmod(inner, "rwxr-xr-x");
+        chmod(script, "rwxr-xr-x");
     }
 
-    private static void mode(Path path, String permissions) throws IOException {
+    private static void chmod(Path path, String permissions) throws IOException {
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(permissions));
     }
 
-    private static void own(Path path, String attribute) throws IOException {
+    /** Sets the {@code uid} or {@code gid} of a path to that of the user nobody. */
+    private static void giveToNobody(Path path, String attribute) throws IOException {
         Files.setAttribute(path, "unix:" + attribute, NOBODY, LinkOption.NOFOLLOW_LINKS);
     }
 
-    private static void assertWritable(Path program, ScriptWritePolicy who, Path what) {
-        assertThat(UnsafeScriptPath.of(Command.of(program.toString()))).hasValueSatisfying(found -> {
-            assertThat(found.who()).isEqualTo(who);
-            assertThat(found.path()).isEqualTo(what);
+    private static void assertWritable(Path program, ScriptWritePolicy expectedWriters, Path expectedPath) {
+        assertThat(UnsafeScriptPath.of(Command.of(program.toString()))).hasValueSatisfying(unsafePath -> {
+            assertThat(unsafePath.who()).isEqualTo(expectedWriters);
+            assertThat(unsafePath.path()).isEqualTo(expectedPath);
         });
     }
 
     @Test
-    void whatRootAloneCanChangeIsNone() throws IOException {
+    void acceptsScriptThatOnlyRootCanChange() throws IOException {
         assertThat(UnsafeScriptPath.of(Command.of(script.toString()))).isEmpty();
-        // Root's own group is no stranger.
-        mode(script, "rwxrwxr-x");
+        // Write access for the group root is safe.
+        chmod(script, "rwxrwxr-x");
         assertThat(UnsafeScriptPath.of(Command.of(script.toString()))).isEmpty();
         assertThat(UnsafeScriptPath.of(Command.of("/nowhere/at/all"))).isEmpty();
     }
 
     @Test
-    void theFileAndEveryFolderOnItsWayCount() throws IOException {
-        own(script, "gid");
-        mode(script, "rwxrwxr-x");
+    void checksFileAndAllParentDirectories() throws IOException {
+        giveToNobody(script, "gid");
+        chmod(script, "rwxrwxr-x");
         assertWritable(script, ScriptWritePolicy.GROUP, script);
-        own(inner, "uid");
-        mode(script, "rwxr-xr-x");
+        giveToNobody(inner, "uid");
+        chmod(script, "rwxr-xr-x");
         assertWritable(script, ScriptWritePolicy.GROUP, inner);
-        mode(folder, "rwxrwxrwx");
+        chmod(folder, "rwxrwxrwx");
         assertWritable(script, ScriptWritePolicy.EVERYBODY, folder);
     }
 
-    /** Else a user makes it between the look and the start. */
+    /** Any user could create the file between the check and the execution. */
     @Test
-    void whatIsMissingWhereEverybodyMayWriteIsEverybodys() throws IOException {
+    void flagsMissingFileInWorldWritableDirectory() throws IOException {
         Path missing = inner.resolve("missing");
         assertThat(UnsafeScriptPath.of(Command.of(missing.toString()))).isEmpty();
-        mode(inner, "rwxrwxrwx");
+        chmod(inner, "rwxrwxrwx");
         Files.setAttribute(inner, "unix:mode", 01777);
         assertWritable(missing, ScriptWritePolicy.EVERYBODY, missing);
     }
 
     @Test
-    void aLinkIsFollowedAsTheKernelDoes() throws IOException {
+    void checksSymbolicLinkAndItsTarget() throws IOException {
         Path elsewhere = Files.createDirectory(folder.resolve("elsewhere"));
         Path link = Files.createSymbolicLink(elsewhere.resolve("link"), Path.of("../inner/check.sh"));
         assertThat(UnsafeScriptPath.of(Command.of(link.toString()))).isEmpty();
-        own(link, "uid");
+        giveToNobody(link, "uid");
         assertWritable(link, ScriptWritePolicy.GROUP, link);
-        own(inner, "uid");
-        mode(inner, "rwxrwxrwx");
+        giveToNobody(inner, "uid");
+        chmod(inner, "rwxrwxrwx");
         assertWritable(link, ScriptWritePolicy.EVERYBODY, inner);
     }
 
     @Test
-    void whatAShellOrAnotherProgramRunsCountsToo() throws IOException {
-        mode(script, "rw-rw-rw-");
+    void checksScriptsPassedToOtherPrograms() throws IOException {
+        chmod(script, "rw-rw-rw-");
         for (Command command : new Command[] {
             Command.of("/bin/sh", script.toString()),
             Command.of("/bin/sh", "-c", "x=1;" + script + ">/dev/null 2>&1"),
@@ -102,7 +108,7 @@ class UnsafeScriptPathTest {
         }) {
             assertThat(UnsafeScriptPath.of(command)).as(command.toString()).isPresent();
         }
-        // Without "#!" and not executable, a shell reads it all the same.
+        // An interpreter also runs a file that has no "#!" line and is not executable.
         Files.writeString(script, "id\n");
         for (Command command : new Command[] {
             Command.of("/bin/sh", script.toString()),
@@ -112,26 +118,27 @@ class UnsafeScriptPathTest {
         }) {
             assertThat(UnsafeScriptPath.of(command)).as(command.toString()).isPresent();
         }
+        // Files that are only read or written are not programs.
         assertThat(UnsafeScriptPath.of(Command.of("/bin/sh", "-c", "cat " + script)))
                 .isEmpty();
         assertThat(UnsafeScriptPath.of(Command.of("/bin/sh", "-c", "pgrep node >/dev/null 2>&1")))
                 .isEmpty();
         Path data = Files.writeString(inner.resolve("data"), "1");
-        mode(data, "rw-rw-rw-");
+        chmod(data, "rw-rw-rw-");
         assertThat(UnsafeScriptPath.of(Command.of("/bin/cat", data.toString()))).isEmpty();
     }
 
     @Test
-    void theInterpreterOfAScriptCounts() throws IOException {
+    void checksInterpreterOfScript() throws IOException {
         Path python = Files.writeString(folder.resolve("python"), "");
-        mode(python, "rwxrwxrwx");
+        chmod(python, "rwxrwxrwx");
         for (String line : List.of("#!%s", "#! %s -u", "#!.%s", "#!/usr/bin/env %s")) {
             Files.writeString(script, line.formatted(python) + "\n");
             assertWritable(script, ScriptWritePolicy.EVERYBODY, python);
         }
         Files.writeString(script, "#!" + script + "\0\n");
         assertThat(UnsafeScriptPath.of(Command.of(script.toString())))
-                .as("a script that names itself")
+                .as("a script that is its own interpreter")
                 .isEmpty();
     }
 }

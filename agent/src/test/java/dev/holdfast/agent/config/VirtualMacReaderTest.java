@@ -15,12 +15,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The virtual MAC of an instance, as configured here and as it comes from keepalived.conf. */
+/**
+ * Tests the {@code virtual-mac} key, which gives a VRRP instance a MAC address that moves with its IP addresses.
+ */
 class VirtualMacReaderTest {
-    private static final long IPV4_51 = 0x00005e000133L;
-    private static final long IPV6_51 = 0x00005e000233L;
+    // These are the standard VRRP MAC addresses for router ID 51 (0x33).
+    private static final long IPV4_MAC = 0x00005e000133L;
+    private static final long IPV6_MAC = 0x00005e000233L;
 
-    private static List<Optional<VirtualMac>> macs(String instances) throws ConfigException {
+    private static List<Optional<VirtualMac>> loadVirtualMacs(String instances) throws ConfigException {
         return new HoconLoader(Map.of(), () -> "host")
                         .load("test.conf", "holdfast.vrrp.instances {\n" + instances + "\n}")
                         .config()
@@ -31,8 +34,8 @@ class VirtualMacReaderTest {
                         .toList();
     }
 
-    private static String instance(String name, String rest) {
-        return name + " { interface = eth0, virtual-router-id = 51, " + rest + " }\n";
+    private static String instance(String name, String settings) {
+        return name + " { interface = eth0, virtual-router-id = 51, " + settings + " }\n";
     }
 
     @ParameterizedTest
@@ -44,40 +47,40 @@ class VirtualMacReaderTest {
             virtual-mac { transmit = base }                         | vrrp.51 | 00:00:5e:00:01:33 | BASE
             virtual-mac = true, unicast { peers = ["10.0.0.9"] }    | vrrp.51 | 00:00:5e:00:01:33 | BASE
             """)
-    void whatIsNotSaidIsAsTheRfcAndKeepalivedHaveIt(String line, String name, String address, Transmit transmit)
+    void appliesDefaultsToOmittedOptions(String line, String name, String address, Transmit transmit)
             throws ConfigException {
-        assertThat(macs(instance("a", "addresses = [\"10.0.0.70\"], " + line)))
+        assertThat(loadVirtualMacs(instance("a", "addresses = [\"10.0.0.70\"], " + line)))
                 .containsExactly(Optional.of(new VirtualMac(name, VirtualMac.parseAddress(address), transmit)));
     }
 
     @Test
-    void thereIsNoneUnlessAskedFor() throws ConfigException {
-        assertThat(macs(instance("a", "addresses = [\"10.0.0.70\"]")
+    void usesNoVirtualMacByDefault() throws ConfigException {
+        assertThat(loadVirtualMacs(instance("a", "addresses = [\"10.0.0.70\"]")
                         + instance("b", "addresses = [\"fd00::70\"], virtual-mac = false")))
                 .containsOnly(Optional.empty());
     }
 
     @Test
-    void eachInterfaceOfTheSameVirtualRouterIdGetsItsOwnName() throws ConfigException {
+    void generatesUniqueInterfaceNamesForSameRouterId() throws ConfigException {
         String second =
                 "{ interface = eth1, virtual-router-id = 51, addresses = [\"10.0.1.70\"], virtual-mac = true }\n";
-        assertThat(macs(instance("a", "addresses = [\"10.0.0.70\"], virtual-mac = true")
+        assertThat(loadVirtualMacs(instance("a", "addresses = [\"10.0.0.70\"], virtual-mac = true")
                         + instance("b", "addresses = [\"fd00::70\"], virtual-mac = true")
                         + "c " + second))
                 .containsExactly(
-                        Optional.of(new VirtualMac("vrrp.51", IPV4_51, Transmit.VIRTUAL)),
-                        Optional.of(new VirtualMac("vrrp6.51", IPV6_51, Transmit.VIRTUAL)),
-                        Optional.of(new VirtualMac("vrrp1.51", IPV4_51, Transmit.VIRTUAL)));
+                        Optional.of(new VirtualMac("vrrp.51", IPV4_MAC, Transmit.VIRTUAL)),
+                        Optional.of(new VirtualMac("vrrp6.51", IPV6_MAC, Transmit.VIRTUAL)),
+                        Optional.of(new VirtualMac("vrrp1.51", IPV4_MAC, Transmit.VIRTUAL)));
     }
 
     @Test
-    void twoOfTheSameNameAreRefused() {
-        String named = "virtual-mac { name = vip0 }";
-        ConfigException refused = catchThrowableOfType(
+    void rejectsDuplicateInterfaceName() {
+        String sameName = "virtual-mac { name = vip0 }";
+        ConfigException error = catchThrowableOfType(
                 ConfigException.class,
-                () -> macs(instance("a", "addresses = [\"10.0.0.70\"], " + named)
-                        + instance("b", "addresses = [\"fd00::70\"], " + named)));
-        assertThat(refused.faults()).singleElement().satisfies(fault -> {
+                () -> loadVirtualMacs(instance("a", "addresses = [\"10.0.0.70\"], " + sameName)
+                        + instance("b", "addresses = [\"fd00::70\"], " + sameName)));
+        assertThat(error.faults()).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isEqualTo(FaultReason.DUPLICATE);
             assertThat(fault).returns("holdfast.vrrp.instances.b.virtual-mac.name", ConfigFault::key);
             assertThat(fault.accepted()).contains("a has it");
@@ -121,25 +124,28 @@ class VirtualMacReaderTest {
             use_vmac                                | vmac_xmit_base    | vrrp.51 | 00:00:5e:00:01:33 | BASE
             use_vmac                                | unicast_peer { 10.0.0.9 } | vrrp.51 | 00:00:5e:00:01:33 | BASE
             """)
-    void useVmacIsCarriedOver(String line, String other, String name, String address, Transmit transmit)
+    void convertsUseVmac(String line, String extraLine, String name, String address, Transmit transmit)
             throws ConfigException {
         KeepalivedImporter.Imported loaded = imported(
                 "",
-                line + "\n" + (other == null ? "" : other.replace(" {", " {\n").replace(" }", "\n}")));
+                line + "\n"
+                        + (extraLine == null
+                                ? ""
+                                : extraLine.replace(" {", " {\n").replace(" }", "\n}")));
 
         assertThat(loaded.warnings()).isEmpty();
         assertThat(macOf(loaded)).contains(new VirtualMac(name, VirtualMac.parseAddress(address), transmit));
     }
 
     @Test
-    void aPrefixOfNamesIsCarriedOverAndCutAsInKeepalived() throws ConfigException {
+    void truncatesVmacPrefixLikeKeepalived() throws ConfigException {
         assertThat(macOf(imported("vmac_prefix averylongprefixofnames", "use_vmac")))
                 .map(VirtualMac::interfaceName)
                 .contains("averylongpre.51");
     }
 
     @Test
-    void whatUseVmacHasBesidesIsNamed() throws ConfigException {
+    void warnsAboutUnsupportedVmacOptions() throws ConfigException {
         assertThat(imported("", "use_vmac vip0 netlink_notify_msg group 7").warnings())
                 .extracting(warning -> warning.position().line() + " " + warning.message())
                 .hasSize(2)

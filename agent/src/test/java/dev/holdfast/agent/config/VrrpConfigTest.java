@@ -9,7 +9,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the extra startup delay on hosts with a high VRRP packet rate. It is 4 ms for each priority level below
+ * 255, so that the host with the highest priority claims the addresses first.
+ */
 class VrrpConfigTest {
+    /** Returns the startup delay of a host with 255 instances of the given priority and advert interval. */
     private static Duration startupDelay(int priority, int intervalMillis) throws ConfigException {
         String instances = IntStream.rangeClosed(1, 255)
                 .mapToObj(id -> """
@@ -28,7 +33,7 @@ class VrrpConfigTest {
     }
 
     @Test
-    void ofHostsWithManyFastInstancesTheBetterOneBeginsFirst() throws ConfigException {
+    void delaysLowerPrioritiesOnlyAtHighPacketRates() throws ConfigException {
         assertThat(startupDelay(255, 10)).isZero();
         assertThat(startupDelay(200, 10)).isEqualTo(Duration.ofMillis(220));
         assertThat(startupDelay(100, 10)).isEqualTo(Duration.ofMillis(620));

@@ -3,36 +3,34 @@ package dev.holdfast.config.report;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A configuration that can't be used, with everything that is wrong with it. */
+/**
+ * Thrown when a configuration is unreadable or invalid. It carries all errors that were found, and its message
+ * has one line for each.
+ */
 public final class ConfigException extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final transient List<ConfigFault> faults;
     private final transient List<ConfigWarning> warnings;
 
-    /** @param faults at least one, in the order of the file */
+    /** Creates an exception for one or more faults, given in file order. */
     public ConfigException(List<ConfigFault> faults) {
         this(faults, List.of());
     }
 
-    /**
-     * Includes the warnings, because one of them often shows the cause of a fault.
-     *
-     * @param faults at least one, in the order of the file
-     * @param warnings in the order of the file
-     */
+    /** Creates an exception that also carries the warnings, because a warning often explains the cause of a fault. */
     public ConfigException(List<ConfigFault> faults, List<ConfigWarning> warnings) {
         super(faults.stream().map(ConfigFault::message).collect(Collectors.joining("\n")));
         this.faults = List.copyOf(faults);
         this.warnings = List.copyOf(warnings);
     }
 
-    /** All faults, in the order of the file. */
+    /** Returns all errors, in file order. */
     public List<ConfigFault> faults() {
         return faults;
     }
 
-    /** All warnings, in the order of the file. */
+    /** Returns the warnings that were found along with the errors. */
     public List<ConfigWarning> warnings() {
         return warnings;
     }

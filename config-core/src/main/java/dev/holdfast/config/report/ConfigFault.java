@@ -1,20 +1,21 @@
 package dev.holdfast.config.report;
 
 /**
- * One thing that keeps a configuration from being used.
+ * An error that makes a configuration unusable. Loaders collect all faults and throw them in one
+ * {@link ConfigException}.
  *
- * @param reason its kind
- * @param position where it is
- * @param key the full key, for example {@code holdfast.vrrp.instances.VI_1.priority}; in a keepalived.conf the keyword and
- *     the blocks around it; empty for the file as a whole
- * @param value the offending value as written; empty when there is none, {@link #HIDDEN} for a secret
- * @param accepted what would be accepted instead, as a phrase
+ * @param reason the kind of error
+ * @param position the file and line
+ * @param key the full key, such as {@code holdfast.vrrp.instances.VI_1.priority}, or in a keepalived.conf the
+ *     keyword with its enclosing blocks; empty if the error concerns the whole file
+ * @param value the invalid value as written, or {@link #HIDDEN} for a secret; empty if there is none to show
+ * @param accepted a phrase that describes what would be valid, such as "a whole number 1..255"
  */
 public record ConfigFault(FaultReason reason, Position position, String key, String value, String accepted) {
-    /** Stands for the value of a secret. */
+    /** The text that is displayed instead of a secret value. */
     public static final String HIDDEN = "********";
 
-    /** The one line that a user reads: place, key, value, what is wrong and what is accepted. */
+    /** Formats the error for the user as {@code FILE:LINE: KEY = VALUE PROBLEM; accepted: ...}. */
     public String message() {
         StringBuilder text = new StringBuilder().append(position).append(": ");
         if (!key.isEmpty()) {
@@ -34,29 +35,29 @@ public record ConfigFault(FaultReason reason, Position position, String key, Str
         return message();
     }
 
-    /** Why a configuration is refused. */
+    /** The kind of a configuration error. */
     public enum FaultReason {
         /** The file is missing, unreadable, too large, or not text. */
         UNREADABLE("can't be read"),
         /** The text does not follow the file format. */
         SYNTAX("is not well-formed"),
-        /** A key that does not exist, usually a typo. */
+        /** The key does not exist, usually because of a typo. */
         UNKNOWN_KEY("is not a key"),
-        /** A key without a default that is not there. */
+        /** A required key is missing. */
         MISSING("is missing"),
-        /** A list where a number belongs, and the like. */
+        /** The value has the wrong type, such as a list instead of a number. */
         WRONG_TYPE("has the wrong type"),
-        /** The right type, but the wrong format. */
+        /** The value has the right type but cannot be parsed. */
         MALFORMED("is not understood"),
-        /** The right format, but not an accepted value. */
+        /** The value is well-formed but not among the accepted values. */
         OUT_OF_RANGE("is not accepted"),
-        /** Valid by itself, but in conflict with another key. */
+        /** The value is valid by itself but conflicts with another key. */
         CONFLICT("contradicts another key"),
-        /** The same thing configured twice. */
+        /** A value that must be unique occurs twice. */
         DUPLICATE("is there twice"),
-        /** A check script that would force a new Swarm cluster while Holdfast heals. */
+        /** A check script runs {@code docker swarm init --force-new-cluster} although Holdfast heals the Swarm. */
         CHECK_FORCES_SWARM("forces a new Swarm cluster"),
-        /** A name that refers to nothing. */
+        /** The value refers to a name that is not defined. */
         DANGLING_REFERENCE("refers to nothing");
 
         private final String phrase;
@@ -65,7 +66,7 @@ public record ConfigFault(FaultReason reason, Position position, String key, Str
             this.phrase = phrase;
         }
 
-        /** What follows the key in a message, for example {@code is missing}. */
+        /** Returns the phrase that follows the key in a message, such as {@code is missing}. */
         public String phrase() {
             return phrase;
         }

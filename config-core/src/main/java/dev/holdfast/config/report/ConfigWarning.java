@@ -1,21 +1,21 @@
 package dev.holdfast.config.report;
 
 /**
- * One thing in a usable configuration that the user should know.
+ * A problem in a configuration that is shown to the user but does not prevent the agent from running.
  *
- * @param reason its kind
- * @param position where it is
- * @param key the key or keyword it is about; empty for the file as a whole
- * @param text what is odd and what is done about it; never a secret
+ * @param reason the kind of problem
+ * @param position the file and line
+ * @param key the affected key, or the keyword of a keepalived.conf
+ * @param text describes the problem and its consequence; it never contains a secret
  */
 public record ConfigWarning(WarningReason reason, Position position, String key, String text) {
 
-    /** The one line that a user reads. */
+    /** Formats the warning for the user as {@code FILE:LINE: KEY: TEXT}. */
     public String message() {
         return position + ": " + (key.isEmpty() ? "" : key + ": ") + text;
     }
 
-    /** Whether the configuration runs, but does not do what it was written for. */
+    /** Returns whether the problem is severe: the configuration loads, but a script no longer does its job. */
     public boolean isError() {
         return reason == WarningReason.SCRIPT_ADDRESSES_KEEPALIVED;
     }
@@ -27,40 +27,40 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
 
     /** The kind of a warning. */
     public enum WarningReason {
-        /** A password longer than the eight bytes that go on the wire. */
+        /** A password is longer than the eight bytes that fit into a VRRP packet. */
         PASSWORD_CUT,
         /** An instance that never preempts can't start as MASTER; it starts as BACKUP. */
         MASTER_WITHOUT_PREEMPT,
-        /** {@code priorities} names other nodes, and not this one. */
+        /** The {@code priorities} map has no entry for this host. */
         NODE_WITHOUT_PRIORITY,
         /** Two nodes have the same priority. */
         EQUAL_PRIORITIES,
         /** The weights of the checks are too small to move the address to the next node. */
         WEIGHT_TOO_SMALL,
 
-        /** Unicast without peers: the instance hears nobody and becomes MASTER. In a keepalived.conf it uses multicast instead. */
+        /** A unicast instance has no peers, so it always becomes MASTER. A keepalived.conf falls back to multicast. */
         NO_PEERS,
-        /** No VRRP instance at all. */
+        /** No VRRP instance is configured. */
         NO_INSTANCES,
         /** A script that no instance tracks is never run. */
         UNUSED_SCRIPT,
-        /** A sync group whose members have different priorities. */
+        /** The members of a sync group have different priorities. */
         GROUP_PRIORITIES,
-        /** A check, file or process that no instance tracks is never looked at. */
+        /** A check, file or process that no instance tracks is never evaluated. */
         UNUSED_TRACKER,
-        /** keepalived.conf: a keyword without a counterpart. */
+        /** A setting of a keepalived.conf has no equivalent in Holdfast. */
         NOT_CARRIED_OVER,
-        /** keepalived.conf: an {@code include} that matches no file, or an executable one. */
+        /** An {@code include} in a keepalived.conf matches no file, or an executable file. */
         NOT_INCLUDED,
-        /** keepalived.conf: a comma after a value, which is dropped. */
+        /** A value in a keepalived.conf has a trailing comma, which is dropped. */
         TRAILING_COMMA,
-        /** keepalived.conf: a time that the protocol's version can't express. */
+        /** A duration in a keepalived.conf was rounded to a value that the VRRP version can express. */
         ROUNDED,
-        /** keepalived.conf: a keyword given twice; the last one counts. */
+        /** A keyword of a keepalived.conf, or an address, is given twice. */
         REPEATED,
-        /** keepalived.conf: a line with a surprising effect in keepalived, which Holdfast copies. */
+        /** A line of a keepalived.conf has a surprising effect in keepalived, which Holdfast reproduces. */
         KEEPALIVED_MEANING,
-        /** keepalived.conf: a command with shell operators, so a shell runs it. */
+        /** A command in a keepalived.conf contains shell operators, so it is run by a shell. */
         SHELL_SCRIPT,
         /** This host has no such network interface at the moment. */
         INTERFACE_MISSING,
@@ -74,11 +74,11 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         SCRIPT_NOT_EXECUTABLE,
         /** The script runs as root, and other users can change it. */
         SCRIPT_WRITABLE_BY_OTHERS,
-        /** The script re-forms a Swarm by force, which destroys a healthy one while it elects a leader. */
+        /** The script runs {@code docker swarm init --force-new-cluster}, which can destroy a healthy Swarm. */
         SCRIPT_FORCES_SWARM,
-        /** The script would re-form a Swarm by force, so it is not run. */
+        /** The hook is skipped, because it would run {@code docker swarm init --force-new-cluster}. */
         SCRIPT_NOT_RUN,
-        /** The script stops, starts or looks for keepalived, which no longer holds the address. */
+        /** The script stops, starts or queries keepalived, which no longer holds the address. */
         SCRIPT_ADDRESSES_KEEPALIVED,
         /** This process can't read an HMAC key that the agent needs. */
         KEY_MISSING,

@@ -1,14 +1,15 @@
 package dev.holdfast.config.report;
 
 /**
- * A place in a configuration file.
+ * The location in a configuration file that an error or a warning refers to. Positions sort by file, then by
+ * line.
  *
  * @param file the file's name as the user gave it
- * @param line 1 for the first line; 0 for the file as a whole
+ * @param line the line number, starting at 1; 0 refers to the file as a whole
  */
 public record Position(String file, int line) implements Comparable<Position> {
 
-    /** The whole file, for something that is missing or has no line. */
+    /** Returns the position of a file as a whole, for problems that have no particular line. */
     public static Position of(String file) {
         return new Position(file, 0);
     }
@@ -19,7 +20,7 @@ public record Position(String file, int line) implements Comparable<Position> {
         return byFile != 0 ? byFile : Integer.compare(line, other.line);
     }
 
-    /** {@code FILE:LINE}, or {@code FILE} for the file as a whole. */
+    /** Returns {@code FILE:LINE}, or {@code FILE} for the file as a whole. */
     @Override
     public String toString() {
         return line > 0 ? file + ":" + line : file;

@@ -5,14 +5,19 @@ import java.util.Comparator;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Guesses what a mistyped word was meant to be. */
+/** Finds the "did you mean" suggestion for a mistyped key or name in a configuration. */
 public final class Suggestions {
+    private static final int MAX_WORD_LENGTH = 64;
+
+    /** A suggestion may differ by one edit for this many characters. */
+    private static final int CHARACTERS_PER_EDIT = 3;
+
     private Suggestions() {}
 
-    /** The closest known word, if the edit distance is small. Ignores case, {@code _} and {@code -}. */
+    /** Returns the most similar known word, if any is similar enough. Ignores case, {@code _} and {@code -}. */
     public static Optional<String> closest(String word, Collection<String> known) {
         String normalized = normalize(word);
-        if (normalized.length() > 64) {
+        if (normalized.length() > MAX_WORD_LENGTH) {
             return Optional.empty();
         }
         return known.stream()
@@ -20,24 +25,24 @@ public final class Suggestions {
                 .min(Comparator.comparingInt(candidate -> distance(normalized, normalize(candidate))));
     }
 
-    /** The end of a message that names the {@link #closest} word; empty if there is none. */
+    /** Returns a suffix for an error message that suggests the {@link #closest} word, or an empty string. */
     public static String didYouMean(String word, Collection<String> known) {
         return closest(word, known)
-                .map(meant -> "; did you mean " + meant + "?")
+                .map(suggestion -> "; did you mean " + suggestion + "?")
                 .orElse("");
     }
 
     private static boolean isClose(String word, String candidate) {
-        int most = Math.max(1, Math.max(word.length(), candidate.length()) / 3);
-        // The lengths rule out most words, and cost nothing to compare.
-        return Math.abs(word.length() - candidate.length()) <= most && distance(word, candidate) <= most;
+        int maxDistance = Math.max(1, Math.max(word.length(), candidate.length()) / CHARACTERS_PER_EDIT);
+        // Compare the lengths first, which is cheap and rules out most candidates.
+        return Math.abs(word.length() - candidate.length()) <= maxDistance && distance(word, candidate) <= maxDistance;
     }
 
     private static String normalize(String word) {
         return word.toLowerCase(Locale.ROOT).replace("_", "").replace("-", "");
     }
 
-    /** The number of letters to insert, delete or replace to get from one word to the other. */
+    /** Returns the Levenshtein distance, keeping only one row of the matrix in memory. */
     private static int distance(String from, String to) {
         int[] row = new int[to.length() + 1];
         for (int j = 0; j <= to.length(); j++) {

@@ -1,6 +1,4 @@
-/**
- * Faults and warnings about a configuration, and their positions in the file.
- */
+/** The errors (faults) and warnings that loading a configuration produces, each with its file and line. */
 @NullMarked
 package dev.holdfast.config.report;
 

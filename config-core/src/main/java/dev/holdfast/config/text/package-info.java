@@ -1,6 +1,4 @@
-/**
- * Small notations that configurations use: times and command lines.
- */
+/** Parsers for two kinds of configuration value: durations and command lines. */
 @NullMarked
 package dev.holdfast.config.text;
 

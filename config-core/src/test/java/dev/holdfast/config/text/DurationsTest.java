@@ -10,6 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the parsing and formatting of durations in a configuration. */
 class DurationsTest {
 
     @ParameterizedTest
@@ -27,19 +28,19 @@ class DurationsTest {
         "5 s, PT5S",
         "999999999d, PT23999999976H"
     })
-    void aNumberWithItsUnitIsATime(String text, Duration time) {
+    void parsesNumberWithUnit(String text, Duration time) {
         assertThat(Durations.parse(text)).isEqualTo(time);
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {"", "1", "30", "-1s", "+1s", "1 minute", "1S", "s", ".5s", "1.s", "1e3s", "1s ", "1s2ms", "٣s"})
-    void anythingElseIsNone(String text) {
+    void rejectsMalformedText(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> Durations.parse(text));
     }
 
     @Test
-    void whatIsWrittenReadsBackTheSame() {
+    void roundTripsRandomDurations() {
         Random random = new Random(20260101);
         for (int i = 0; i < 10_000; i++) {
             long micros = random.nextLong(1L << random.nextInt(1, 45));

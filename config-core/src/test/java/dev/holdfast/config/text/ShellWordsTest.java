@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests that command lines are split by shell quoting rules. Expected words are separated by commas. */
 class ShellWordsTest {
 
     @ParameterizedTest
@@ -22,20 +23,19 @@ class ShellWordsTest {
             /bin/a "\\n"          | /bin/a,\\n
             /bin/a "it's"         | /bin/a,it's
             """)
-    void wordsAreWhatAShellMakesOfThem(String line, String words) {
-        // A text block halves the backslashes, so what stands above as two is one here.
+    void splitsLikeShell(String line, String words) {
         assertThat(ShellWords.split(line)).containsExactly(words.split(","));
     }
 
     @Test
-    void emptyQuotesAreAWord() {
+    void treatsEmptyQuotesAsWord() {
         assertThat(ShellWords.split("a '' \"\"")).isEqualTo(List.of("a", "", ""));
         assertThat(ShellWords.split(" \t ")).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a 'b", "a \"b", "a \\"})
-    void whatIsNotFinishedIsRefused(String line) {
+    void rejectsUnclosedQuoteOrTrailingBackslash(String line) {
         assertThatIllegalArgumentException().isThrownBy(() -> ShellWords.split(line));
     }
 }
