@@ -3,9 +3,15 @@ package dev.holdfast.swarm.api;
 import dev.holdfast.swarm.core.world.Question;
 import java.util.function.Consumer;
 
-/** The engine's stream of events. */
+/**
+ * Docker's event stream, which lets the healer poll right after a change instead of waiting for the next
+ * interval.
+ */
 public interface EngineEvents {
 
-    /** Tells of each change until the thread is interrupted. Events may be lost while the stream is broken, so that is a change too. */
-    void follow(Consumer<Question.Change> changed);
+    /**
+     * Passes each change to the listener, and blocks until the thread is interrupted. A disconnect or reconnect is
+     * also reported as a change, because events may have been missed.
+     */
+    void follow(Consumer<Question.Change> listener);
 }

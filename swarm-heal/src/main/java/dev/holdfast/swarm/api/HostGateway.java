@@ -7,41 +7,46 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** What healing needs of this host besides Docker's API. Methods may block, but never for ever. */
+/**
+ * The operations on this host that healing needs besides the Docker API: processes, TCP connections and network
+ * interfaces. Methods may block, but always time out.
+ */
 public interface HostGateway {
 
-    /** Runs the command that restarts the engine, for two minutes at most. */
+    /** Runs the command that restarts the Docker daemon, with a timeout of two minutes. */
     @Changes
     ApiReply<String> restartEngine(List<String> command);
 
-    /** {@return whether a connection to the manager has sent the same data several times} */
+    /** Returns whether a TCP connection to the manager is stalled, meaning that it has retransmitted several times. */
     boolean isStalled(Endpoint manager);
 
     /** Resets the stalled connections to the manager, and no others. */
     @Changes
     ApiReply<String> reset(Endpoint manager);
 
-    /** {@return the names of the links that are down, by index} */
+    /** Returns the names of the network interfaces that are down, by interface index. */
     Map<Integer, String> linksDown();
 
+    /** Deletes the network interface with this index. */
     @Changes
     ApiReply<String> removeLink(int index);
 
-    /**
-     * Starts the process that makes a force's pins if the agent does not, without waiting for it.
-     */
+    /** Starts a {@link Watchdog} without waiting for it to become ready. */
     @Changes
     Watchdog startPinWatchdog() throws IOException;
 
-    /** A process that outlives the agent. */
+    /**
+     * A separate process that pins services if the agent dies while it forces a new cluster. A pin is a placement
+     * constraint that keeps a service on the host that has its data.
+     */
     interface Watchdog extends AutoCloseable {
-        /** Waits until it has loaded its code. Throws if that fails, or takes over a minute. */
+        /** Waits until the process is ready. Throws if it fails to start or takes over a minute. */
         default void awaitReady() throws IOException {}
 
-        /** Says that the force is sent now. Throws if the process has ended. */
+        /** Hands the pins to the process, immediately before the force is sent. Throws if the process has exited. */
         void arm(List<Call.Tie> pins);
 
-        /** Ends it, unless it is armed. Then it ends by itself. */
+        /** Stops the process unless it is armed. An armed process exits by itself. */
         @Override
         default void close() {}
     }

@@ -14,23 +14,23 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The join tokens of a Swarm, one for each role. They never leave the host. Agents show each other that they have the manager token with
- * an HMAC, which a worker can neither compute nor use to join.
+ * The worker and manager join tokens of a Swarm. Agents never send them to each other. When a former manager
+ * asks to rejoin, both agents prove that they know the manager token with an HMAC, which a worker can neither
+ * compute nor use to join.
  */
 public record JoinTokens(Secret worker, Secret manager) {
     private static final String ALGORITHM = "HmacSHA256";
 
-    /** {@return the token for that role} */
     public Secret forRole(boolean asManager) {
         return asManager ? manager : worker;
     }
 
-    /** {@return a request to readmit the host of that node} */
+    /** Creates a signed request to readmit the host that had this node id. */
     public PeerRequest.Readmit request(String nodeId) {
         return new PeerRequest.Readmit(nodeId, hmac("readmit " + nodeId));
     }
 
-    /** {@return the positive reply to such a request} */
+    /** Creates the signed reply that grants a readmission. */
     public PeerReply.Admitted admit(String nodeId, boolean asManager, List<Endpoint> managers) {
         return new PeerReply.Admitted(
                 asManager,
@@ -39,17 +39,18 @@ public record JoinTokens(Secret worker, Secret manager) {
                         + forRole(asManager).reveal()));
     }
 
-    /** {@return whether the request was made with the same manager token} */
+    /** Returns whether the request was signed with the same manager token. */
     public boolean verifies(PeerRequest.Readmit request) {
-        return isEqual(request(request.formerNodeId()).proof(), request.proof());
+        return constantTimeEquals(request(request.formerNodeId()).proof(), request.proof());
     }
 
-    /** {@return whether the reply was made for that node, with the same tokens} */
+    /** Returns whether the reply was signed for this node id with the same tokens. */
     public boolean verifies(String nodeId, PeerReply.Admitted reply) {
-        return isEqual(admit(nodeId, reply.asManager(), reply.managers()).proof(), reply.proof());
+        return constantTimeEquals(
+                admit(nodeId, reply.asManager(), reply.managers()).proof(), reply.proof());
     }
 
-    private static boolean isEqual(String expected, String actual) {
+    private static boolean constantTimeEquals(String expected, String actual) {
         return MessageDigest.isEqual(expected.getBytes(UTF_8), actual.getBytes(UTF_8));
     }
 

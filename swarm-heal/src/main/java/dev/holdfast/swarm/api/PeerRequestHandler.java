@@ -3,14 +3,17 @@ package dev.holdfast.swarm.api;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 
-/** Answers other agents. Called from several threads at once; may block, but for two seconds at most. */
+/**
+ * Handles requests from other agents. Implementations must be thread-safe, and may block for at most two
+ * seconds.
+ */
 @FunctionalInterface
 public interface PeerRequestHandler {
 
     /**
-     * {@return the answer}
+     * Handles one request and returns the reply.
      *
-     * @param from the caller's authenticated name
+     * @param from the authenticated name of the calling agent
      */
     PeerReply answer(String from, PeerRequest request);
 }

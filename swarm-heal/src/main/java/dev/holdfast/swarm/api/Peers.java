@@ -7,23 +7,22 @@ import dev.holdfast.swarm.core.world.Hosts;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The other agents, as healing sees them. Every method may be called from any thread. */
+/** The healer's access to the other agents of the cluster. Implementations must be thread-safe. */
 public interface Peers {
 
-    /** {@return who is out there} Never blocks. */
+    /** Returns the known agents and their latest reports, without blocking. */
     Hosts hosts();
 
-    /** {@return an agent's report of this moment; empty if none came in time} */
-    default Optional<AgentReport> report(String agent, Duration within) {
+    /** Fetches a fresh report from an agent. The result is empty if none arrives in time. */
+    default Optional<AgentReport> report(String agent, Duration timeout) {
         return Optional.empty();
     }
 
     /**
-     * Asks one agent and waits for the answer.
+     * Sends a request to one agent and waits for the reply. This method never throws.
      *
-     * @param agent its name, as in {@link AgentReport#agent()}
-     * @param within how long at most
-     * @return {@link PeerReply.NoAnswer} if none came in time; throws nothing
+     * @param agent the agent's name, as in {@link AgentReport#agent()}
+     * @return the reply, or {@link PeerReply.NoAnswer} if none arrives in time
      */
-    PeerReply ask(String agent, PeerRequest request, Duration within);
+    PeerReply ask(String agent, PeerRequest request, Duration timeout);
 }

@@ -13,27 +13,36 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The engine's service API. Methods may block for the engine's time-outs, and throw nothing: a failure is a return
- * value.
+ * The Docker operations on services, tasks and containers that healing uses. Methods block until Docker responds
+ * or times out, and return failures instead of throwing them. A method that "requires a leader" succeeds only on
+ * a manager of a Swarm that has one.
  */
 public interface ServiceGateway {
 
     /** The label of the containers that {@link #keepVolumes} creates. */
     String KEPT_LABEL = "holdfast.kept";
 
-    /** Every service; only a manager with a leader answers. */
+    /** Lists all services. Requires a leader. */
     ApiReply<List<SwarmService>> services();
 
-    /** The running containers that want an address; every engine answers. */
+    /** Lists the local containers that claim a virtual address by label. */
     default ApiReply<List<Claimant>> claimants() {
         return new ApiReply.Ok<>(List.of());
     }
 
-    /** Keeps a service on one host, by a constraint and the label {@value SwarmService#PIN}. A task that runs there goes on. */
+    /**
+     * Pins a service to one host by adding a placement constraint and the label {@value SwarmService#PIN}. A task on
+     * that host keeps running.
+     */
     @Changes
     ApiReply<String> pin(String serviceId, String host);
 
-    /** Creates a stopped container that mounts a task's unnamed volumes, so that Docker keeps them. {@return the command that deletes them} Needs no leader. */
+    /**
+     * Creates a stopped container that mounts a task's anonymous volumes, so that Docker does not delete them with
+     * the task.
+     *
+     * @return the shell command with which an operator can delete the volumes later
+     */
     @Changes
     default ApiReply<String> keepVolumes(TaskContainer task) {
         return new ApiReply.NotAsked<>();
@@ -43,30 +52,33 @@ public interface ServiceGateway {
     @Changes
     ApiReply<String> unpin(String serviceId);
 
-    /** Every task, old ones too; only a manager with a leader answers. */
+    /** Lists all tasks, normally including ended ones. Requires a leader. */
     ApiReply<List<SwarmTask>> tasks();
 
-    /** {@return false if {@link #tasks} leaves out the ended tasks, because there are too many} */
+    /** Returns false if {@link #tasks} omits ended tasks because there are too many. */
     default boolean listsEndedTasks() {
         return true;
     }
 
-    /** The running containers of services on this engine; every engine answers, in any Swarm state. */
+    /** Lists the running task containers on this host, in any Swarm state. */
     ApiReply<List<TaskContainer>> containers();
 
-    /** The addresses of the engines that this one gossips with, and its own; empty without an ingress network. */
+    /**
+     * Lists the addresses in the overlay gossip cluster, including this node's. The set is empty without an ingress
+     * network.
+     */
     ApiReply<Set<String>> gossipPeers();
 
-    /** This engine's load balancers; only a manager with a leader answers. */
+    /** Lists this node's overlay load balancers. Requires a leader. */
     ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress);
 
-    /** {@return a failed check for each container outside of services that has dropped off an overlay network} */
+    /** Returns a failed check for each standalone container that has dropped off an overlay network. */
     List<CheckResult> checkStandalone();
 
-    /** The containers outside of services, running or not. */
+    /** Lists the running and stopped containers that belong to no service. */
     ApiReply<List<StandaloneContainer>> standalone();
 
-    /** Which run of the daemon this is, and whether it could start again. */
+    /** Identifies the current run of the Docker daemon, and checks whether the daemon could start again. */
     ApiReply<Daemon> daemon();
 
     /** Stops a running container. */
@@ -77,7 +89,7 @@ public interface ServiceGateway {
     @Changes
     ApiReply<String> start(String containerId);
 
-    /** Replaces every task of a service, following its update settings; only a manager with a leader can. */
+    /** Replaces every task of a service, like {@code docker service update --force}. Requires a leader. */
     @Changes
     ApiReply<String> refresh(String serviceId);
 }

@@ -15,19 +15,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that change the members of a Swarm and their roles. Implementations may block for as long as the engine
- * does, about half a minute, but never for ever. Do not trust an answer: read the state afterwards. A failure never contains a token.
+ * The Docker operations on the Swarm's membership and stored objects that healing uses. Methods may block for
+ * about half a minute, but always time out. A response does not prove that a change did or did not happen, so
+ * callers read the state again. Failure messages never contain a join token.
  */
 public interface SwarmAdministration {
 
-    /** Reads what a leave makes the engine forget. */
+    /** Reads the node-local settings that {@link #leave} discards. */
     ApiReply<NodeSetup> setup();
 
-    /** Connects a container to its network again. It gets a new address there. */
+    /** Reconnects a container to a network, where it gets a new address. */
     @Changes
     ApiReply<String> attach(Attachment attachment);
 
-    /** Leaves the Swarm with {@code --force}: the engine deletes its Swarm state, and its tasks stop. */
+    /** Leaves the Swarm with {@code --force}. Docker deletes this node's Swarm state and stops its tasks. */
     @Changes
     ApiReply<String> leave();
 
@@ -35,35 +36,32 @@ public interface SwarmAdministration {
     @Changes
     ApiReply<String> join(JoinRequest request);
 
-    /** Reads the join tokens; only a manager with a leader answers. */
+    /** Reads the join tokens. Succeeds only on a manager of a Swarm that has a leader. */
     ApiReply<JoinTokens> tokens();
 
-    /** Lists the user-created objects; only a manager with a leader answers. */
+    /** Lists the user-created objects. Succeeds only on a manager of a Swarm that has a leader. */
     ApiReply<SwarmObjects> inventory();
 
-    /** Makes a worker of a manager. */
+    /** Demotes a manager to a worker. */
     @Changes
     ApiReply<String> demote(String nodeId);
 
-    /**
-     * Gives a node the labels and the availability of another one.
-     *
-     * @param from a node that is listed, even if it is down
-     */
+    /** Copies the labels and the availability from one node, which may be down, to another. */
     @Changes
-    ApiReply<String> inherit(String from, String to);
+    ApiReply<String> inherit(String sourceNodeId, String targetNodeId);
 
-    /** Removes a node's entry. The engine refuses for a node that is not down, and for a manager. */
+    /** Removes a node from the node list. Docker refuses if the node is a manager or is not down. */
     @Changes
     ApiReply<String> removeNode(String nodeId);
 
     /**
-     * How to join.
+     * The parameters of {@code docker swarm join}.
      *
-     * @param managers the managers to try, {@code host:port}, at least one
-     * @param advertise a local address that is not a VIP
-     * @param port the raft port if this node becomes a manager, 1 to 65535
-     * @param availability {@code active}, {@code pause} or {@code drain}; null means active
+     * @param managers the managers to try; at least one
+     * @param advertise an address of this host that is not a virtual address
+     * @param port the Raft port to use if this node becomes a manager, 1 to 65535
+     * @param availability the new node's availability; Docker's default is active
+     * @param addresses the address options that the node had before it left
      */
     record JoinRequest(
             Secret token,
@@ -85,16 +83,24 @@ public interface SwarmAdministration {
     @Changes
     ApiReply<String> setDrained(String nodeId, boolean drained);
 
-    /** Makes raft write a snapshot. Repeat an interrupted call, which may have left the snapshot interval at 1. */
+    /**
+     * Makes Raft write a snapshot. An interrupted call must be retried, because it may have left the snapshot
+     * interval at 1.
+     */
     @Changes
     ApiReply<String> snapshot();
-    /** Passes each object of the Swarm on. {@return the ids of the nodes that were healthy afterwards} */
-    ApiReply<Set<String>> readSpecs(Consumer<Spec> each);
+    /**
+     * Passes the spec of each Swarm object to the consumer.
+     *
+     * @return the ids of the nodes that were healthy after the specs had been read
+     */
+    ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer);
 
     /**
-     * One object, without ids and without what Holdfast has added.
+     * The spec of one Swarm object, without ids and without Holdfast's own additions.
      *
-     * @param json null if it is not to be kept
+     * @param fingerprint a hash that changes when the spec does
+     * @param json the spec itself; empty if it is not to be saved
      */
     record Spec(
             DroppedChange.Kind kind,

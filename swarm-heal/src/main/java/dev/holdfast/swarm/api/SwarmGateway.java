@@ -4,40 +4,51 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.EngineReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 
-/** The engine's Swarm API: all that healing needs. Implementations may block, but never for ever. */
+/**
+ * The Docker operations with which healing detects a lost quorum and forces a new cluster. Methods may block,
+ * but always time out.
+ */
 public interface SwarmGateway {
 
-    /** Polls once. Changes nothing, throws nothing: a failure is part of the observation. */
+    /** Polls the Swarm state once. Failures are part of the result and are never thrown. */
     EngineReplies observe();
 
     /**
-     * Calls {@code init} with {@code ForceNewCluster}: this node becomes the only manager of its cluster, keeping
-     * services, secrets and nodes.
+     * Runs {@code docker swarm init --force-new-cluster}. This node becomes the only manager of its cluster, and
+     * keeps the services, secrets and nodes.
      *
-     * <p>The answer proves nothing: a force that succeeded can report an error.
+     * <p>Docker can report an error although the force succeeded, so callers must poll the state afterwards.
      */
     @Changes
     ApiReply<String> forceNewCluster(ForceRequest request);
 
-    /** {@return where the engine keeps its data; empty until the engine has reported it} */
+    /** Returns Docker's data root directory, or empty until a poll has reported it. */
     default String dataFolder() {
         return "";
     }
 
-    /** {@return the free space on the engine's disk, in bytes; {@link Long#MAX_VALUE} if unknown} */
+    /** Returns the free space in Docker's data root in bytes, or {@link Long#MAX_VALUE} if no limit is known. */
     default long freeBytes() {
         return Long.MAX_VALUE;
     }
 
-    /** {@return raft's index of the last change that is on the engine's disk; 0 if unknown} Reads the disk. */
+    /**
+     * Reads the index of the last entry in the Raft log on disk. Returns 0, which precedes all entries, if no entry
+     * is readable.
+     */
     long lastIndex();
 
-    /** {@return whether the node's key is encrypted, as in a Swarm with autolock; false if unknown} Reads the disk. */
+    /**
+     * Reads from disk whether the node's key is encrypted, as it is with autolock. Returns false if the key is
+     * unreadable.
+     */
     default boolean isKeyEncrypted() {
         return false;
     }
 
-    /** {@return whether the engine last reported {@code live-restore}, with which it can't start a node} */
+    /**
+     * Returns whether the last poll reported {@code live-restore}, which prevents Docker from starting a Swarm node.
+     */
     default boolean hasLiveRestore() {
         return false;
     }

@@ -11,67 +11,73 @@ import java.io.Reader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory that one object of an answer takes. Any worker or image can bring labels of any size, and that must not hide the other objects.
- * So long strings are cut and surplus labels are dropped. Only what is still too large fails, with a {@link StreamConstraintsException}.
+ * A JSON parser that limits the memory used by each object in a Docker response. Any worker or image can
+ * contribute labels of arbitrary size, and one huge object must not make a whole list unreadable. The parser
+ * therefore truncates long strings and drops excess labels. An object that is still too large fails with a
+ * {@link StreamConstraintsException}.
  */
 final class BoundedParser extends JsonParserDelegate {
 
-    private static final long MAX_ANSWER_CHARS = 512L << 20;
+    private static final long MAX_RESPONSE_CHARS = 512L << 20;
     private static final int MAX_OBJECT_BYTES = 16 << 20;
 
-    /** About what a token takes in memory, besides its text. */
+    /** The estimated memory overhead of a token, in addition to its text. */
     private static final int TOKEN_BYTES = 50;
 
-    /** For all labels in one place, and once more for those that Holdfast reads. */
+    /** The budget for one {@code Labels} map. The labels that Holdfast reads get twice this budget. */
     private static final long MAX_LABEL_BYTES = 128 << 10;
 
-    /** Enough for a bundle of certificates. */
-    private static final int MAX_SHORTENED_CHARS = 16 << 10;
+    /** The length at which strings are truncated, which is enough for a certificate bundle. */
+    private static final int MAX_TRUNCATED_CHARS = 16 << 10;
 
-    /** More than the Swarm stores for one object. */
+    /** The limit for untruncated strings, which exceeds the size of any object that Swarm stores. */
     private static final int MAX_STRING_CHARS = 2 << 20;
 
-    private final boolean shorten;
-    private long bytes;
+    private final boolean truncate;
+    private long objectBytes;
     private long bytesBeforeLabels;
 
-    /** @param shorten false if the object must be read whole or not at all */
-    BoundedParser(JsonFactory factory, Reader answer, boolean shorten) throws IOException {
-        super(factory.createParser(shorten ? new ShortStrings(answer) : answer));
-        this.shorten = shorten;
+    /**
+     * Creates a parser for one response.
+     *
+     * @param truncate whether to truncate strings and drop labels; if false, an object is read completely or fails
+     */
+    BoundedParser(JsonFactory factory, Reader response, boolean truncate) throws IOException {
+        super(factory.createParser(truncate ? new TruncatingReader(response) : response));
+        this.truncate = truncate;
     }
 
     static JsonFactory factory() {
         return JsonFactory.builder()
                 .streamReadConstraints(StreamReadConstraints.builder()
-                        .maxDocumentLength(MAX_ANSWER_CHARS)
+                        .maxDocumentLength(MAX_RESPONSE_CHARS)
                         .maxNameLength(MAX_STRING_CHARS)
                         .maxStringLength(MAX_STRING_CHARS)
                         .build())
                 // Otherwise Jackson caches the names of all labels.
                 .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-                // Closing an answer's stream would read it to its end.
+                // Closing the response stream would read it to the end.
                 .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
                 .build();
     }
 
-    /** Moves to the next element of a list, which has a limit of its own; {@return false at the end} */
+    /** Advances to the next array element and resets the memory budget. Returns false at the end of the array. */
     boolean nextElement() throws IOException {
-        bytes = 0;
+        objectBytes = 0;
         return nextToken() != JsonToken.END_ARRAY;
     }
 
     @Override
     public @Nullable JsonToken nextToken() throws IOException {
-        while (delegate.nextToken() == JsonToken.FIELD_NAME && shorten && isSurplusLabel()) {
+        while (delegate.nextToken() == JsonToken.FIELD_NAME && truncate && isSurplusLabel()) {
             delegate.nextToken();
             delegate.skipChildren();
         }
         if (hasToken(JsonToken.START_OBJECT)) {
-            bytesBeforeLabels = bytes;
+            bytesBeforeLabels = objectBytes;
         }
-        bytes += TOKEN_BYTES + getTextLength();
-        if (bytes > MAX_OBJECT_BYTES) {
+        objectBytes += TOKEN_BYTES + getTextLength();
+        if (objectBytes > MAX_OBJECT_BYTES) {
             throw new StreamConstraintsException("one object takes more than " + MAX_OBJECT_BYTES + " bytes");
         }
         return currentToken();
@@ -82,10 +88,13 @@ final class BoundedParser extends JsonParserDelegate {
             return false;
         }
         boolean needed = currentName().startsWith("holdfast.") || currentName().startsWith("com.docker.swarm.");
-        return bytes - bytesBeforeLabels > (needed ? 2 : 1) * MAX_LABEL_BYTES;
+        return objectBytes - bytesBeforeLabels > (needed ? 2 : 1) * MAX_LABEL_BYTES;
     }
 
-    /** The model's numbers are narrower than the engine's. Some tools put the time in nanoseconds into {@code ForceUpdate}. */
+    /**
+     * Narrows the number instead of failing. docker-java declares some 64-bit fields as {@code int}, such as
+     * {@code ForceUpdate}, which some tools set to a time in nanoseconds.
+     */
     @Override
     public int getIntValue() throws IOException {
         return getNumberValue().intValue();
@@ -96,16 +105,19 @@ final class BoundedParser extends JsonParserDelegate {
         return getNumberType() == NumberType.BIG_INTEGER ? Long.MAX_VALUE : super.getLongValue();
     }
 
-    /** Cuts the strings of a JSON text. Jackson can only refuse a long string, and can't go on after that. */
-    private static final class ShortStrings extends Reader {
+    /**
+     * Truncates the strings in a JSON text before Jackson reads them. Jackson itself can only reject a long string,
+     * and cannot continue afterwards.
+     */
+    private static final class TruncatingReader extends Reader {
         private final Reader in;
-        private long total;
+        private long totalChars;
         private boolean inString;
-        private int length;
+        private int stringLength;
         private boolean escaped;
         private int hexDigitsLeft;
 
-        ShortStrings(Reader in) {
+        TruncatingReader(Reader in) {
             this.in = in;
         }
 
@@ -117,12 +129,12 @@ final class BoundedParser extends JsonParserDelegate {
                 if (count < 0) {
                     return count;
                 }
-                total += count;
-                if (total > MAX_ANSWER_CHARS) {
-                    throw new StreamConstraintsException("more than " + MAX_ANSWER_CHARS + " characters");
+                totalChars += count;
+                if (totalChars > MAX_RESPONSE_CHARS) {
+                    throw new StreamConstraintsException("more than " + MAX_RESPONSE_CHARS + " characters");
                 }
                 for (int i = offset; i < offset + count; i++) {
-                    if (keeps(buffer[i])) {
+                    if (accept(buffer[i])) {
                         buffer[offset + kept++] = buffer[i];
                     }
                 }
@@ -130,8 +142,11 @@ final class BoundedParser extends JsonParserDelegate {
             return kept;
         }
 
-        /** An escape sequence counts as one character, so it is kept or dropped whole. */
-        private boolean keeps(char next) {
+        /**
+         * Advances the lexer state and returns whether to keep the character. An escape sequence counts as one
+         * character, so it is never split.
+         */
+        private boolean accept(char next) {
             if (escaped) {
                 escaped = false;
                 hexDigitsLeft = next == 'u' ? 4 : 0;
@@ -139,12 +154,12 @@ final class BoundedParser extends JsonParserDelegate {
                 hexDigitsLeft--;
             } else if (next == '"') {
                 inString = !inString;
-                length = 0;
+                stringLength = 0;
             } else if (inString) {
                 escaped = next == '\\';
-                length++;
+                stringLength++;
             }
-            return length <= MAX_SHORTENED_CHARS;
+            return stringLength <= MAX_TRUNCATED_CHARS;
         }
 
         @Override

@@ -33,15 +33,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The engine's HTTP API, for a caller with one time-out. Paths carry no API version, so that the engine uses its own: new engines refuse old
+ * Typed JSON requests to the Docker HTTP API, with one timeout for all of them. The gateways in this package
+ * build on it. Paths have no API version prefix, so the daemon uses its own version; new daemons reject old
  * fixed versions.
  */
 record DockerApi(EngineClient client, Duration timeout) {
 
-    /** More than the engine's own 20 s, so that its error arrives before our time-out. */
+    /** The default timeout. It exceeds Docker's internal 20 seconds, so that Docker's own error arrives first. */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(28);
 
-    /** The engine keeps five ended tasks for each one that runs. */
+    /**
+     * The maximum length of a list. Task lists are the longest, because Docker keeps five ended tasks for each
+     * running one.
+     */
     static final int MAX_ELEMENTS = 50_000;
 
     /** Reads one object. The type is {@link JsonNode} where docker-java's model lacks the fields. */
@@ -49,76 +53,85 @@ record DockerApi(EngineClient client, Duration timeout) {
         return read("GET", path, null, type);
     }
 
-    /** Reads a list element by element, and keeps only what {@code reader} makes of each. */
-    <M, T> ApiReply<List<T>> list(String path, Class<M> type, Function<M, T> reader) {
-        ObjectReader model = EngineJson.JSON.readerFor(type);
-        return client.send("GET", path, null, timeout, answer -> {
-            try (BoundedParser parser = parser(answer, type)) {
+    /** Streams a JSON array and converts each element at once, so that only the converted values stay in memory. */
+    <M, T> ApiReply<List<T>> list(String path, Class<M> type, Function<M, T> convert) {
+        ObjectReader reader = EngineJson.JSON.readerFor(type);
+        return client.send("GET", path, null, timeout, response -> {
+            try (BoundedParser parser = parser(response, type)) {
                 if (parser.nextToken() != JsonToken.START_ARRAY) {
                     throw new IOException("the engine's answer is not a list");
                 }
-                List<T> all = new ArrayList<>();
+                List<T> elements = new ArrayList<>();
                 while (parser.nextElement()) {
-                    if (all.size() == MAX_ELEMENTS) {
+                    if (elements.size() == MAX_ELEMENTS) {
                         throw new StreamConstraintsException("more than " + MAX_ELEMENTS + " elements");
                     }
-                    all.add(reader.apply(model.readValue(parser)));
+                    elements.add(convert.apply(reader.readValue(parser)));
                 }
-                return List.copyOf(all);
+                return List.copyOf(elements);
             }
         });
     }
 
-    /** Reads the matching events within that span, oldest first. The engine keeps 256 events. */
-    ApiReply<String> pastEvents(String filter, Duration span, Consumer<JsonNode> each) {
+    /** Streams a JSON array to the consumer, and returns the number of elements. */
+    <M> ApiReply<Integer> forEach(String path, Class<M> type, Consumer<M> consumer) {
+        ApiReply<List<Boolean>> consumed = list(path, type, element -> {
+            consumer.accept(element);
+            return true;
+        });
+        return consumed.map(List::size);
+    }
+
+    /**
+     * Passes the matching events of the last {@code span} to the consumer, oldest first. Docker retains only 256
+     * events.
+     */
+    ApiReply<String> pastEvents(String filter, Duration span, Consumer<JsonNode> consumer) {
         Instant now = Instant.now();
-        String path = "/events" + filter + "&since=" + now.minus(span).getEpochSecond() + "&until="
-                + BigDecimal.valueOf(ChronoUnit.MICROS.between(Instant.EPOCH, now), 6);
-        return client.send("GET", path, null, timeout, answer -> {
-            try (BoundedParser parser = parser(answer, JsonNode.class)) {
+        long since = now.minus(span).getEpochSecond();
+        BigDecimal until = BigDecimal.valueOf(ChronoUnit.MICROS.between(Instant.EPOCH, now), /* scale= */ 6);
+        String path = "/events" + filter + "&since=" + since + "&until=" + until;
+        return client.send("GET", path, null, timeout, response -> {
+            try (BoundedParser parser = parser(response, JsonNode.class)) {
                 while (parser.nextToken() != null) {
-                    each.accept(EngineJson.JSON.readTree(parser));
+                    consumer.accept(EngineJson.JSON.readTree(parser));
                 }
                 return "done";
             }
         });
     }
 
-    /** Sends JSON, and reads the answer. */
+    /** Posts a JSON body and parses the response. */
     ApiReply<JsonNode> post(String path, JsonNode body) {
         return read("POST", path, body, JsonNode.class);
     }
 
     private <M> ApiReply<M> read(String method, String path, @Nullable JsonNode body, Class<M> type) {
-        ObjectReader model = EngineJson.JSON.readerFor(type);
-        return client.send(method, path, body, timeout, answer -> {
-            try (BoundedParser parser = parser(answer, type)) {
-                return Objects.requireNonNull(model.<M>readValue(parser), "an empty answer");
+        ObjectReader reader = EngineJson.JSON.readerFor(type);
+        return client.send(method, path, body, timeout, response -> {
+            try (BoundedParser parser = parser(response, type)) {
+                return Objects.requireNonNull(reader.<M>readValue(parser), "an empty answer");
             }
         });
     }
 
-    private static BoundedParser parser(InputStream answer, Class<?> type) throws IOException {
+    private static BoundedParser parser(InputStream response, Class<?> type) throws IOException {
         return new BoundedParser(
                 EngineJson.JSON.getFactory(),
-                new InputStreamReader(answer, StandardCharsets.UTF_8),
-                type != Verbatim.class);
+                new InputStreamReader(response, StandardCharsets.UTF_8),
+                /* truncate= */ type != Verbatim.class);
     }
 
-    /**
-     * Sends a request and ignores the body of a successful answer.
-     *
-     * @param body null for none
-     */
+    /** Sends a request and ignores the body of a successful response. */
     ApiReply<String> command(String method, String path, @Nullable JsonNode body) {
         return client.send(method, path, body, timeout, _ -> "done");
     }
 
     /**
-     * Reads the spec of a node or a service, changes it, and sends it back with its version: if somebody else has just
-     * changed it, this change fails. A spec that stays the same is not sent.
+     * Reads the spec of a Swarm object, modifies it and writes it back with optimistic locking, so a concurrent
+     * change makes the update fail. An unmodified spec is not written.
      *
-     * @param options more query parameters, each starting with {@code &}
+     * @param options additional query parameters, each starting with {@code &}
      */
     ApiReply<String> update(String path, String options, Consumer<ObjectNode> change) {
         return get(path, Verbatim.class).then(item -> {
@@ -145,7 +158,7 @@ record DockerApi(EngineClient client, Duration timeout) {
         });
     }
 
-    /** The running containers of services. */
+    /** Lists the running containers of Swarm tasks on this host. */
     ApiReply<List<TaskContainer>> containers() {
         Mounts mounts = Mounts.ofThisHost(this);
         return list("/containers/json" + filter("label", "com.docker.swarm.service.id"), Container.class, container -> {
@@ -162,12 +175,12 @@ record DockerApi(EngineClient client, Duration timeout) {
         });
     }
 
-    /** {@return the query string for one filter} */
+    /** Returns the query string for one filter. */
     static String filter(String name, String value) {
         return filter(Map.of(name, List.of(value)));
     }
 
-    /** {@return a query for items that have one of the values of each name} */
+    /** Returns the query string for several filters. An item must match one of the values of every filter. */
     static String filter(Map<String, List<String>> filters) {
         return "?filters="
                 + URLEncoder.encode(

@@ -21,64 +21,70 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Reads the containers that want an address. Every engine answers, with or without a Swarm. */
+/**
+ * Reads the {@link Claimant}s: the local containers that claim a virtual address by label. This works with or
+ * without a Swarm.
+ */
 final class DockerClaimants {
-    /** INT, QUIT, KILL and TERM. */
+    /** The numbers of SIGINT, SIGQUIT, SIGKILL and SIGTERM, which always count as a request to stop. */
     private static final Set<String> STOP_SIGNALS = Set.of("2", "3", "9", "15");
-    /** These stop some programs, such as HAProxy and Apache, and only make others reload. */
-    private static final Map<String, String> OTHER_SIGNALS =
+    /** The numbers of signals that stop some programs, such as HAProxy and Apache, but only reload others. */
+    private static final Map<String, String> AMBIGUOUS_SIGNALS =
             Map.of("HUP", "1", "USR1", "10", "USR2", "12", "WINCH", "28", "RTMIN+3", "37");
-    /** A container that outlives its signal for so long has ignored it. */
-    private static final Duration LONGEST_STOP = Duration.ofMinutes(5);
+    /** A container that still runs this long after a signal is assumed to have ignored the signal. */
+    private static final Duration MAX_STOP_DURATION = Duration.ofMinutes(5);
 
-    private static final String SIGNALS = DockerApi.filter(
+    private static final String SIGNAL_EVENTS_FILTER = DockerApi.filter(
             Map.of("label", List.of(Claimant.LABEL), "type", List.of("container"), "event", List.of("kill", "start")));
 
-    /** A range can publish thousands of ports. */
+    /** Limits the bindings of one container, because a port range can publish thousands. */
     private static final int MAX_BINDINGS = 256;
 
     private DockerClaimants() {}
 
     static ApiReply<List<Claimant>> read(DockerApi api) {
-        return api.list(
-                        "/containers/json" + DockerApi.filter("label", Claimant.LABEL),
-                        EngineJson.LabelledContainer.class,
-                        container -> container)
+        String path = "/containers/json" + DockerApi.filter("label", Claimant.LABEL);
+        return api.list(path, EngineJson.LabelledContainer.class, container -> container)
                 .map(containers -> {
-                    Map<String, String> signals = containers.isEmpty() ? Map.of() : signals(api);
+                    Map<String, String> signals = containers.isEmpty() ? Map.of() : readLastSignals(api);
                     return containers.stream()
-                            .map(container -> claimant(api, container, signals))
+                            .map(container -> toClaimant(api, container, signals))
                             .toList();
                 });
     }
 
-    /** {@return the last signal to each container since its start} Only the events show that a container is being stopped. */
-    private static Map<String, String> signals(DockerApi api) {
+    /**
+     * Returns, by container id, the last signal sent to each container since its start. Only Docker's events show
+     * that a container is being stopped.
+     */
+    private static Map<String, String> readLastSignals(DockerApi api) {
         Map<String, String> signals = new HashMap<>();
-        var _ = api.pastEvents(
-                SIGNALS,
-                LONGEST_STOP,
-                event -> signals.compute(
-                        event.at("/Actor/ID").asText(),
-                        (_, _) -> text(event, "Action").equals("kill")
-                                ? event.at("/Actor/Attributes/signal").asText()
-                                : null));
+        var _ = api.pastEvents(SIGNAL_EVENTS_FILTER, MAX_STOP_DURATION, event -> {
+            String containerId = event.at("/Actor/ID").asText();
+            if (text(event, "Action").equals("kill")) {
+                signals.put(containerId, event.at("/Actor/Attributes/signal").asText());
+            } else {
+                signals.remove(containerId);
+            }
+        });
         return signals;
     }
 
-    private static boolean stops(DockerApi api, String id, String signal) {
-        return STOP_SIGNALS.contains(signal)
-                || (api.get("/containers/" + id + "/json", JsonNode.class)
-                                        .map(container -> container
-                                                .at("/Config/StopSignal")
-                                                .asText()
-                                                .replaceFirst("^SIG", ""))
-                                instanceof ApiReply.Ok<String>(String name)
-                        && signal.equals(OTHER_SIGNALS.getOrDefault(name, name)));
+    private static boolean isStopSignal(DockerApi api, String id, String signal) {
+        if (STOP_SIGNALS.contains(signal)) {
+            return true;
+        }
+        ApiReply<JsonNode> reply = api.get("/containers/" + id + "/json", JsonNode.class);
+        if (!(reply instanceof ApiReply.Ok<JsonNode>(JsonNode container))) {
+            return false;
+        }
+        String configured = container.at("/Config/StopSignal").asText().replaceFirst("^SIG", "");
+        return signal.equals(AMBIGUOUS_SIGNALS.getOrDefault(configured, configured));
     }
 
-    private static Claimant claimant(DockerApi api, Container container, Map<String, String> signals) {
+    private static Claimant toClaimant(DockerApi api, Container container, Map<String, String> signals) {
         Map<String, String> labels = orEmpty(container.getLabels());
+        // Strip the registry, the namespace, and the tag or digest.
         String image = text(container.getImage()).replaceFirst("^.*/", "").replaceFirst("[:@].*", "");
         String label = text(labels.get(Claimant.LABEL));
         List<Claimant.Binding> bindings = bindings(container);
@@ -88,18 +94,18 @@ final class DockerClaimants {
                 text(labels.get("com.docker.swarm.task.id")),
                 label,
                 isInherited(api, container, label),
-                state(api, container, signals),
+                readState(api, container, signals),
                 orZero(container.getCreated()),
                 !bindings.isEmpty() || isIsolated(api, container),
                 bindings);
     }
 
-    private static Claimant.State state(DockerApi api, Container container, Map<String, String> signals) {
+    private static Claimant.State readState(DockerApi api, Container container, Map<String, String> signals) {
         if (!"running".equals(container.getState())) {
             return Claimant.State.DOWN;
         }
         String id = text(container.getId());
-        if (signals.containsKey(id) && stops(api, id, signals.get(id))) {
+        if (signals.containsKey(id) && isStopSignal(api, id, signals.get(id))) {
             return Claimant.State.STOPPING;
         }
         // Before API 1.52, the list has the health only in this text.
@@ -110,13 +116,16 @@ final class DockerClaimants {
         return status.contains("starting") ? Claimant.State.STARTING : Claimant.State.READY;
     }
 
-    /** Docker merges the image's labels into the container's, so only the image shows where one came from. */
+    /**
+     * Returns whether the label comes from the image. Docker merges image labels into the container's, so this
+     * inspects the image.
+     */
     private static boolean isInherited(DockerApi api, Container container, String label) {
-        return api.get("/images/" + text(container.getImageId()) + "/json", JsonNode.class)
-                        instanceof ApiReply.Ok<JsonNode>(JsonNode image)
-                && !label.isEmpty()
-                && label.equals(
-                        text(image.at("/Config/Labels").path(Claimant.LABEL).asText()));
+        ApiReply<JsonNode> reply = api.get("/images/" + text(container.getImageId()) + "/json", JsonNode.class);
+        if (label.isEmpty() || !(reply instanceof ApiReply.Ok<JsonNode>(JsonNode image))) {
+            return false;
+        }
+        return label.equals(text(image.at("/Config/Labels").path(Claimant.LABEL).asText()));
     }
 
     private static boolean isIsolated(DockerApi api, Container container) {
@@ -126,7 +135,7 @@ final class DockerClaimants {
         if (networks.isEmpty() || networks.containsKey("host") || networks.containsKey("ingress")) {
             return false;
         }
-        // The ingress network can have another name. Docker answers for a full id without asking the leader.
+        // The ingress network can have another name. Inspecting a network by its full id needs no Swarm leader.
         return networks.values().stream().noneMatch(network -> isIngress(api, text(network.getNetworkID())));
     }
 

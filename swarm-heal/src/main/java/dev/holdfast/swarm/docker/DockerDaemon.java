@@ -11,13 +11,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the facts about a {@link Daemon}. */
+/**
+ * Reads the {@link Daemon}. Before Holdfast restarts Docker, it checks {@code daemon.json}, because a restart
+ * applies every edit since the last start and a bad edit would leave Docker down.
+ */
 final class DockerDaemon {
     private DockerDaemon() {}
 
-    /** @param settingsFile the daemon's {@code daemon.json}; null if it is not known */
+    /**
+     * Inspects the running daemon.
+     *
+     * @param settingsFile the daemon's {@code daemon.json}, if its location is known
+     */
     static ApiReply<Daemon> read(DockerApi api, @Nullable Path settingsFile) {
-        return runId(api)
+        return readRunId(api)
                 .then(id -> api.get("/version", JsonNode.class)
                         .map(version -> new Daemon(
                                 id,
@@ -26,8 +33,11 @@ final class DockerDaemon {
                                         : startError(settingsFile, EngineJson.text(version, "Version")))));
     }
 
-    /** The API has no start time, but the daemon creates its default bridge network anew at each start. */
-    private static ApiReply<String> runId(DockerApi api) {
+    /**
+     * Returns the id of the default bridge network, which the daemon recreates at each start. The API reports no
+     * start time.
+     */
+    private static ApiReply<String> readRunId(DockerApi api) {
         ApiReply<String> id =
                 api.get("/networks/bridge", JsonNode.class).map(network -> EngineJson.text(network, "Id"));
         return id instanceof ApiReply.Refused<String>(int status, String _) && status == 404
@@ -35,16 +45,20 @@ final class DockerDaemon {
                 : id;
     }
 
-    /** A restart applies every edit since the last start. Before version 23, Docker refuses an empty file and ignores text after the settings. */
+    /**
+     * Returns advice for the operator if the settings file would prevent this Docker version from starting with a
+     * Swarm.
+     */
     static @Nullable String startError(Path file, String version) {
-        boolean old = version.matches("(1\\d|20)\\..*");
+        // Before version 23, Docker rejects an empty file and ignores text after the JSON object.
+        boolean before23 = version.matches("(1\\d|20)\\..*");
         String invalid = "first repair " + file + ", which is not valid JSON";
         try {
-            ObjectReader reader = old
+            ObjectReader reader = before23
                     ? EngineJson.JSON.reader()
                     : EngineJson.JSON.reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
             JsonNode settings = reader.readTree(Files.readAllBytes(file));
-            if (old && settings.isMissingNode()) {
+            if (before23 && settings.isMissingNode()) {
                 return invalid;
             }
             if (EngineJson.text(settings, "firewall-backend").equals("nftables")

@@ -14,16 +14,19 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/** Follows {@code GET /events}. */
+/**
+ * Streams {@code GET /events} and reports the type of each changed object. When the stream breaks, it reconnects
+ * with a linear backoff.
+ */
 public record DockerEvents(EngineClient client) implements EngineEvents {
 
-    /** A stream over TCP can die in silence, so it is opened anew from time to time. */
-    private static final Duration STREAM_TIME = Duration.ofMinutes(10);
+    /** The stream is reopened after this time, because a TCP connection can break without an error. */
+    private static final Duration MAX_STREAM_DURATION = Duration.ofMinutes(10);
 
-    private static final Duration MAX_PAUSE = Duration.ofSeconds(6);
-    private static final Duration MIN_PAUSE = Duration.ofMillis(500);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(6);
+    private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(500);
 
-    /** Without the commands that health checks run. */
+    /** Selects the relevant events. It excludes {@code exec} events, which every health check produces. */
     private static final String FILTER = DockerApi.filter(Map.of(
             "type", List.of("container", "service", "node", "secret", "config", "network"),
             "event",
@@ -39,34 +42,36 @@ public record DockerEvents(EngineClient client) implements EngineEvents {
                             "health_status")));
 
     @Override
-    public void follow(Consumer<Question.Change> changed) {
-        Duration pause = MIN_PAUSE;
+    public void follow(Consumer<Question.Change> listener) {
+        Duration retryDelay = MIN_RETRY_DELAY;
         try {
             while (true) {
                 AtomicBoolean opened = new AtomicBoolean();
-                ApiReply<String> _ = client.send("GET", "/events" + FILTER, null, STREAM_TIME, stream -> {
+                ApiReply<String> _ = client.send("GET", "/events" + FILTER, null, MAX_STREAM_DURATION, stream -> {
                     opened.set(true);
-                    changed.accept(Question.Change.ENGINE);
-                    read(stream, changed);
+                    listener.accept(Question.Change.ENGINE);
+                    read(stream, listener);
                     return "ended";
                 });
                 if (opened.get()) {
-                    changed.accept(Question.Change.ENGINE);
+                    listener.accept(Question.Change.ENGINE);
+                    retryDelay = MIN_RETRY_DELAY;
+                } else {
+                    retryDelay = Collections.min(List.of(MAX_RETRY_DELAY, retryDelay.plus(MIN_RETRY_DELAY)));
                 }
-                pause = opened.get() ? MIN_PAUSE : Collections.min(List.of(MAX_PAUSE, pause.plus(MIN_PAUSE)));
-                Thread.sleep(pause);
+                Thread.sleep(retryDelay);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private static void read(InputStream stream, Consumer<Question.Change> changed) throws IOException {
+    private static void read(InputStream stream, Consumer<Question.Change> listener) throws IOException {
         // Only the type is kept, so an event of any size takes no memory.
         try (JsonParser parser = EngineJson.JSON.createParser(stream)) {
             while (parser.nextToken() != null) {
                 if (parser.currentToken() == JsonToken.VALUE_STRING && "Type".equals(parser.currentName())) {
-                    changed.accept(
+                    listener.accept(
                             switch (parser.getText()) {
                                 case "container" -> Question.Change.CONTAINER;
                                 case "node" -> Question.Change.NODE;

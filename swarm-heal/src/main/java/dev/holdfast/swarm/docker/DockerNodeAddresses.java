@@ -15,15 +15,21 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads the {@link NodeAddresses}, and repeats them in a request. */
+/**
+ * Preserves a node's {@code --listen-addr} and {@code --data-path-addr} across a forced init or a rejoin. Docker
+ * resets options that the request omits and does not report them in its API, so they are read from its state
+ * file.
+ *
+ * @param before the options that the node has used until now
+ */
 record DockerNodeAddresses(NodeAddresses before) {
     private static final Logger LOG = LoggerFactory.getLogger(DockerNodeAddresses.class);
 
-    /** {@return the addresses in the engine's own file; empty if that can't be read} */
-    static Optional<NodeAddresses> read(String dataFolder) {
+    /** Reads the options from {@code docker-state.json}. The result is empty if the file is unreadable. */
+    static Optional<NodeAddresses> read(String dataRoot) {
         try {
             JsonNode state = EngineJson.JSON.readTree(
-                    Path.of(dataFolder, "swarm/docker-state.json").toFile());
+                    Path.of(dataRoot, "swarm/docker-state.json").toFile());
             return Optional.of(new NodeAddresses(
                     text(state, "ListenAddr"), text(state, "AdvertiseAddr"), text(state, "DataPathAddr")));
         } catch (IOException e) {
@@ -34,32 +40,36 @@ record DockerNodeAddresses(NodeAddresses before) {
         }
     }
 
-    /** {@return the address fields of an init or a join} */
+    /** Creates the body of a Swarm init or join request, with the address fields filled in. */
     ObjectNode request(InetAddress advertised, int port) {
         ObjectNode body = EngineJson.JSON
                 .createObjectNode()
                 .put("ListenAddr", new Endpoint(listenAddress(advertised).getHostAddress(), port).toString())
                 .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
-        // The data path address may be missing only briefly: its link goes to a lost host, or its VPN is not up.
-        return address(before.dataPath())
-                        .filter(old -> isAdvertiseUnchanged(advertised) || isLocal(old))
-                        .isPresent()
-                ? body.put("DataPathAddr", before.dataPath())
-                : body;
+        // Unless the node has moved, keep even a data path address that no interface has right now.
+        // Its link may lead to a failed host, or its VPN may not be up yet.
+        Optional<InetAddress> dataPath = parseAddress(before.dataPath());
+        if (dataPath.isPresent() && (isAdvertiseUnchanged(advertised) || isLocal(dataPath.get()))) {
+            body.put("DataPathAddr", before.dataPath());
+        }
+        return body;
     }
 
-    /** Never widens a listen address to the wildcard. If the node has moved, it uses the advertised address. */
+    /**
+     * Chooses the listen address. A specific address is never widened to the wildcard; if it no longer fits, the
+     * advertised address replaces it.
+     */
     InetAddress listenAddress(InetAddress advertised) {
-        return address(before.listen())
+        return parseAddress(before.listen())
                 .map(old -> isAdvertiseUnchanged(advertised) && isLocal(old) ? old : advertised)
                 .orElse(InetAddress.ofLiteral(advertised instanceof Inet6Address ? "::" : "0.0.0.0"));
     }
 
     private boolean isAdvertiseUnchanged(InetAddress advertised) {
-        return address(before.advertise()).filter(advertised::equals).isPresent();
+        return parseAddress(before.advertise()).filter(advertised::equals).isPresent();
     }
 
-    private static Optional<InetAddress> address(String text) {
+    private static Optional<InetAddress> parseAddress(String text) {
         return Optional.ofNullable(Endpoint.parse(text, Endpoint.SWARM_PORT)).map(Endpoint::address);
     }
 

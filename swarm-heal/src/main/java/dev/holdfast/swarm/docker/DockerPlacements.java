@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Reads what {@link Placements} needs from the engine's services and nodes. */
+/**
+ * Extracts the scheduling requirements of services and the properties of nodes from docker-java's model, as
+ * input for {@link Placements}.
+ */
 final class DockerPlacements {
 
     private DockerPlacements() {}
@@ -43,30 +46,36 @@ final class DockerPlacements {
                 data == DataLocation.SHARED);
     }
 
+    /** Returns whether a node runs at most one replica, and every replica would mount the same data there. */
     private static boolean isOnePerNode(EngineService service) {
         boolean hasHostPort = orEmpty(service.endpoint().getPorts()).stream()
                 .anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.host && port.getPublishedPort() > 0);
-        return (hasHostPort || orZero(service.placement().getMaxReplicas()) == 1)
-                && orEmpty(service.container().getMounts()).stream()
-                        .noneMatch(mount -> text(mount.getSource()).contains(".Task.Slot"));
+        boolean limitedToOne = orZero(service.placement().getMaxReplicas()) == 1;
+        boolean hasMountPerSlot = orEmpty(service.container().getMounts()).stream()
+                .anyMatch(mount -> text(mount.getSource()).contains(".Task.Slot"));
+        return (hasHostPort || limitedToOne) && !hasMountPerSlot;
     }
 
-    static Traits traits(SwarmNode listed) {
-        Optional<SwarmNodeDescription> host = Optional.ofNullable(listed.getDescription());
-        SwarmNodePlatform platform = host.map(SwarmNodeDescription::getPlatform).orElseGet(SwarmNodePlatform::new);
-        SwarmNodeResources has = host.map(SwarmNodeDescription::getResources).orElseGet(SwarmNodeResources::new);
+    static Traits traits(SwarmNode node) {
+        Optional<SwarmNodeDescription> description = Optional.ofNullable(node.getDescription());
+        SwarmNodePlatform platform =
+                description.map(SwarmNodeDescription::getPlatform).orElseGet(SwarmNodePlatform::new);
+        SwarmNodeResources resources =
+                description.map(SwarmNodeDescription::getResources).orElseGet(SwarmNodeResources::new);
         Map<String, String> attributes = new HashMap<>(Map.of(
                 "node.platform.os", text(platform.getOs()),
                 "node.platform.arch", text(platform.getArchitecture())));
-        Optional.ofNullable(listed.getSpec())
+        Optional.ofNullable(node.getSpec())
                 .map(SwarmNodeSpec::getLabels)
                 .orElse(Map.of())
                 .forEach((name, value) -> attributes.put("node.labels." + name, value));
-        host.map(SwarmNodeDescription::getEngine)
+        description
+                .map(SwarmNodeDescription::getEngine)
                 .map(SwarmNodeEngineDescription::getLabels)
                 .orElse(Map.of())
                 .forEach((name, value) -> attributes.put("engine.labels." + name, value));
         return new Traits(
-                attributes, new Placements.Resources(orZero(has.getNanoCPUs()), orZero(has.getMemoryBytes())));
+                attributes,
+                new Placements.Resources(orZero(resources.getNanoCPUs()), orZero(resources.getMemoryBytes())));
     }
 }

@@ -46,16 +46,23 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Services, tasks and their containers from the engine's HTTP API. */
+/**
+ * Implements {@link ServiceGateway} with the Docker HTTP API. It converts services and tasks to Holdfast's
+ * model, and edits service specs to add and remove pins (placement constraints that keep a service on the host
+ * with its data).
+ */
 public final class DockerServiceGateway implements ServiceGateway {
 
-    /** Leaves out ended tasks. The engine keeps five of them for each running task. */
+    /** A filter that omits ended tasks, of which Docker keeps five for each running task. */
     private static final String ONLY_WANTED_TASKS = filter(Map.of("desired-state", List.of("ready", "running")));
 
-    /** A force waits for the calls that keep unnamed volumes, so they get little time. */
-    private static final Duration KEEP_TIMEOUT = Duration.ofSeconds(5);
+    /** The timeout of {@link #keepVolumes}. It is short because the repair of the Swarm waits for these calls. */
+    private static final Duration KEEP_VOLUMES_TIMEOUT = Duration.ofSeconds(5);
 
-    /** An update setting that is replaced while a service is pinned. A label remembers that. */
+    /**
+     * A field of {@code UpdateConfig} whose unsafe value is replaced while a service is pinned. A label records the
+     * replacement.
+     */
     private record UpdateOverride(String field, String unsafe, String safe) {
         String label() {
             return SwarmService.PIN + "." + unsafe;
@@ -63,22 +70,25 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     /**
-     * To Swarm, a pin is an update. With start-first, a waiting task from before the pin stays until a pinned one runs, and may start on
-     * any host meanwhile. A rollback would remove the pin as soon as a task fails.
+     * Swarm treats adding a pin as a service update, and two update settings would defeat the pin. With
+     * {@code start-first}, an unpinned pending task may start on any host until a pinned task runs. With
+     * {@code rollback}, the first failed task would remove the pin.
      */
-    private static final List<UpdateOverride> WHILE_PINNED = List.of(
+    private static final List<UpdateOverride> OVERRIDES_WHILE_PINNED = List.of(
             new UpdateOverride("Order", "start-first", "stop-first"),
             new UpdateOverride("FailureAction", "rollback", "pause"));
 
     private final DockerApi api;
     /** Set when the task history is too large to read. Then only wanted tasks are read. */
-    private volatile boolean historyIsLong;
+    private volatile boolean taskHistoryTooLarge;
 
-    /** The file that the engine reads at its next start; null if unknown. */
+    /**
+     * The {@code daemon.json} that Docker reads at its next start. Its location is known only for the default
+     * socket.
+     */
     private final @Nullable Path settingsFile;
 
     public DockerServiceGateway(EngineClient client) {
-
         this.settingsFile = client.dockerHost().toString().matches("unix://(/var)?/run/docker\\.sock")
                 ? Path.of("/etc/docker/daemon.json")
                 : null;
@@ -101,7 +111,7 @@ public final class DockerServiceGateway implements ServiceGateway {
         Supplier<ApiReply<String>> pin =
                 () -> api.update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> addPin(spec, host));
         ApiReply<String> reply = pin.get();
-        // The agent and its watchdog may both try. The second finds nothing left to change.
+        // The agent and its watchdog process may race for the same pin. After a conflict, the retry finds it in place.
         return reply instanceof ApiReply.Refused<String> ? pin.get() : reply;
     }
 
@@ -109,7 +119,7 @@ public final class DockerServiceGateway implements ServiceGateway {
         removePin(spec);
         spec.withObject("/Labels").put(SwarmService.PIN, host);
         spec.withArray("/TaskTemplate/Placement/Constraints").add(SwarmService.constraintFor(host));
-        for (UpdateOverride setting : WHILE_PINNED) {
+        for (UpdateOverride setting : OVERRIDES_WHILE_PINNED) {
             if (text(spec.path("UpdateConfig"), setting.field()).equals(setting.unsafe())) {
                 spec.withObject("/UpdateConfig").put(setting.field(), setting.safe());
                 spec.withObject("/Labels").put(setting.label(), "suspended");
@@ -122,20 +132,22 @@ public final class DockerServiceGateway implements ServiceGateway {
         return api.update("/services/" + serviceId, "&registryAuthFrom=spec", DockerServiceGateway::removePin);
     }
 
-    /** Undoes {@link #addPin}. A second constraint of the same text is the user's. */
+    /**
+     * Undoes {@link #addPin}. Only the last matching constraint is removed, because an identical earlier one is the
+     * user's.
+     */
     static void removePin(ObjectNode spec) {
-        for (UpdateOverride setting : WHILE_PINNED) {
+        for (UpdateOverride setting : OVERRIDES_WHILE_PINNED) {
             if (spec.path("Labels") instanceof ObjectNode labels && labels.remove(setting.label()) != null) {
                 spec.withObject("/UpdateConfig").put(setting.field(), setting.unsafe());
             }
         }
         JsonNode host = spec.path("Labels") instanceof ObjectNode labels ? labels.remove(SwarmService.PIN) : null;
-        if (host != null && spec.at("/TaskTemplate/Placement/Constraints") instanceof ArrayNode all) {
-            all.remove(all.valueStream()
-                    .map(JsonNode::asText)
-                    .toList()
-                    .lastIndexOf(SwarmService.constraintFor(host.asText())));
-            if (all.isEmpty()) {
+        if (host != null && spec.at("/TaskTemplate/Placement/Constraints") instanceof ArrayNode constraints) {
+            List<String> expressions =
+                    constraints.valueStream().map(JsonNode::asText).toList();
+            constraints.remove(expressions.lastIndexOf(SwarmService.constraintFor(host.asText())));
+            if (constraints.isEmpty()) {
                 spec.withObject("/TaskTemplate/Placement").remove("Constraints");
             }
         }
@@ -143,11 +155,11 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<List<SwarmTask>> tasks() {
-        ApiReply<List<SwarmTask>> tasks = tasks(api, historyIsLong ? ONLY_WANTED_TASKS : "");
-        if (!historyIsLong
+        ApiReply<List<SwarmTask>> tasks = tasks(api, taskHistoryTooLarge ? ONLY_WANTED_TASKS : "");
+        if (!taskHistoryTooLarge
                 && tasks instanceof ApiReply.Failed<?> failed
                 && failed.fault() == ConnectionFault.TOO_LARGE) {
-            historyIsLong = true;
+            taskHistoryTooLarge = true;
             return tasks(api, ONLY_WANTED_TASKS);
         }
         return tasks;
@@ -155,7 +167,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public boolean listsEndedTasks() {
-        return !historyIsLong;
+        return !taskHistoryTooLarge;
     }
 
     static ApiReply<List<SwarmTask>> tasks(DockerApi api, String filter) {
@@ -163,12 +175,13 @@ public final class DockerServiceGateway implements ServiceGateway {
                 .map(DockerServiceGateway::inOrder);
     }
 
+    /** A task together with its creation time, which is needed only to order the tasks of a slot. */
     record ListedTask(Instant created, SwarmTask task) {}
 
-    /** Thousands of tasks share a few ids and errors, so those are interned. */
+    /** Converts a task. Ids and errors are interned, because thousands of tasks share a few values. */
     static ListedTask task(EngineTask task) {
-        // People run a task periodically by giving it a long restart delay.
-        boolean waits = task.restartDelay().toMinutes() > 0 && task.getDesiredState() == TaskState.READY;
+        // Users run a task periodically by giving it a long restart delay, so such a task is not stuck.
+        boolean awaitsRestart = task.restartDelay().toMinutes() > 0 && task.getDesiredState() == TaskState.READY;
         return new ListedTask(
                 instant(task.getCreatedAt()),
                 new SwarmTask(
@@ -177,7 +190,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                         text(task.getNodeId()).intern(),
                         task.slot(),
                         task.desired(),
-                        waits ? "waiting" : task.state(),
+                        awaitsRestart ? "waiting" : task.state(),
                         TaskErrors.summary(text(task.status().map(TaskStatus::getErr)))
                                 .intern(),
                         instant(text(task.status().map(TaskStatus::getTimestamp))),
@@ -185,8 +198,8 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     /**
-     * A node that restarts reports its ended tasks again, with new times and in any order. So each task gets a time before
-     * that of the task that replaced it.
+     * Caps each task's timestamp so that it precedes the task's replacement. This is necessary because a restarted
+     * node reports its ended tasks again, with new timestamps and in any order.
      */
     static List<SwarmTask> inOrder(List<ListedTask> list) {
         List<ListedTask> newestFirst = new ArrayList<>(list);
@@ -196,15 +209,15 @@ public final class DockerServiceGateway implements ServiceGateway {
         for (ListedTask listed : newestFirst) {
             SwarmTask task = listed.task();
             String slot = task.serviceId() + " " + task.slotKey();
-            Instant at = earlier(task.at(), replacedAt.getOrDefault(slot, Instant.MAX));
-            replacedAt.put(slot, earlier(at, listed.created()).minusNanos(1));
-            tasks.add(task.withTime(at));
+            Instant timestamp = earlier(task.at(), replacedAt.getOrDefault(slot, Instant.MAX));
+            replacedAt.put(slot, earlier(timestamp, listed.created()).minusNanos(1));
+            tasks.add(task.withTime(timestamp));
         }
         return List.copyOf(tasks);
     }
 
-    private static Instant earlier(Instant one, Instant other) {
-        return one.isBefore(other) ? one : other;
+    private static Instant earlier(Instant first, Instant second) {
+        return first.isBefore(second) ? first : second;
     }
 
     private static Map<String, String> addresses(JsonNode attachments) {
@@ -276,44 +289,39 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> keepVolumes(TaskContainer task) {
-        DockerApi quick = new DockerApi(api.client(), KEEP_TIMEOUT);
+        DockerApi shortTimeoutApi = new DockerApi(api.client(), KEEP_VOLUMES_TIMEOUT);
         String name = "holdfast-kept-%s-%.12s".formatted(task.service(), task.container());
-        return quick.get("/containers/" + task.container() + "/json", JsonNode.class)
-                .then(original -> {
-                    ObjectNode body = EngineJson.JSON.createObjectNode().put("Image", text(original, "Image"));
-                    // If somebody starts this container, it must not write beside the service's new task.
-                    body.putArray("Entrypoint").add("/holdfast-only-keeps-volumes");
-                    // Each volume is mounted by name, because VolumesFrom protects only those that the image declares.
-                    ArrayNode mounts = body.putObject("HostConfig")
-                            .put("NetworkMode", "none")
-                            .putArray("Mounts");
-                    for (JsonNode mount : original.path("Mounts")) {
-                        if (Mounts.isUnnamed(text(mount, "Name"))) {
-                            mounts.addObject()
-                                    .put("Type", "volume")
-                                    .put("Source", text(mount, "Name"))
-                                    .put("Target", text(mount, "Destination"));
-                        }
-                    }
-                    String removal = "docker rm -v " + name + " && docker volume rm "
-                            + String.join(" ", mounts.findValuesAsText("Source"));
-                    body.putObject("Labels").put(KEPT_LABEL, removal);
-                    ApiReply<String> reply = quick.command("POST", "/containers/create?name=" + name, body);
-                    boolean keptBefore = reply instanceof ApiReply.Refused<String>(int status, String _)
-                            && status == HttpURLConnection.HTTP_CONFLICT;
-                    return keptBefore ? new ApiReply.Ok<>(removal) : reply.map(_ -> removal);
-                });
+        return shortTimeoutApi
+                .get("/containers/" + task.container() + "/json", JsonNode.class)
+                .then(original -> createVolumeKeeper(shortTimeoutApi, name, original));
+    }
+
+    /** Creates a container that mounts the original's anonymous volumes, and returns the command that removes them. */
+    private static ApiReply<String> createVolumeKeeper(DockerApi api, String name, JsonNode original) {
+        ObjectNode body = EngineJson.JSON.createObjectNode().put("Image", text(original, "Image"));
+        // The entrypoint does not exist, so that an accidental start cannot run a second instance of the service.
+        body.putArray("Entrypoint").add("/holdfast-only-keeps-volumes");
+        // Each volume is mounted by name, because VolumesFrom protects only those that the image declares.
+        ArrayNode mounts =
+                body.putObject("HostConfig").put("NetworkMode", "none").putArray("Mounts");
+        for (JsonNode mount : original.path("Mounts")) {
+            if (Mounts.isUnnamed(text(mount, "Name"))) {
+                mounts.addObject()
+                        .put("Type", "volume")
+                        .put("Source", text(mount, "Name"))
+                        .put("Target", text(mount, "Destination"));
+            }
+        }
+        String removal =
+                "docker rm -v " + name + " && docker volume rm " + String.join(" ", mounts.findValuesAsText("Source"));
+        body.putObject("Labels").put(KEPT_LABEL, removal);
+        ApiReply<String> reply = api.command("POST", "/containers/create?name=" + name, body);
+        boolean alreadyExists = reply instanceof ApiReply.Refused<String>(int status, String _)
+                && status == HttpURLConnection.HTTP_CONFLICT;
+        return alreadyExists ? new ApiReply.Ok<>(removal) : reply.map(_ -> removal);
     }
 
     static SwarmService service(EngineService service, DataLocation data) {
-        Map<String, String> labels = new HashMap<>(orEmpty(service.spec().getLabels()));
-        labels.keySet().removeIf(name -> !name.startsWith("holdfast."));
-        labels.compute(
-                SwarmService.CLAIM,
-                (_, _) -> orEmpty(service.container().getLabels()).get(Claimant.LABEL));
-        for (String name : List.of(SwarmService.DATA, SwarmService.ESSENTIAL)) {
-            labels.computeIfAbsent(name, orEmpty(service.container().getLabels())::get);
-        }
         List<SwarmService.PublishedPort> ports = orEmpty(service.endpoint().getPorts()).stream()
                 .filter(port -> port.getPublishedPort() > 0)
                 .map(port -> new SwarmService.PublishedPort(
@@ -327,7 +335,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                 text(service.getId()),
                 text(service.spec().getName()),
                 replicas(service),
-                labels,
+                holdfastLabels(service),
                 ports,
                 service.getVersion() == null ? 0 : orZero(service.getVersion().getIndex()),
                 update.isPresent() && !name(update).endsWith("completed") && !service.lastUpdateWasPin(),
@@ -336,7 +344,21 @@ public final class DockerServiceGateway implements ServiceGateway {
                 DockerPlacements.template(service, data));
     }
 
-    /** The model knows no jobs. A mode of a newer engine counts as one too, so its tasks are left alone. */
+    /** Returns the service's Holdfast labels. Some of them may be set on its containers instead. */
+    private static Map<String, String> holdfastLabels(EngineService service) {
+        Map<String, String> containerLabels = orEmpty(service.container().getLabels());
+        Map<String, String> labels = new HashMap<>(orEmpty(service.spec().getLabels()));
+        labels.keySet().removeIf(name -> !name.startsWith("holdfast."));
+        labels.computeIfAbsent(SwarmService.CLAIM, _ -> containerLabels.get(Claimant.LABEL));
+        labels.computeIfAbsent(SwarmService.DATA, containerLabels::get);
+        labels.computeIfAbsent(SwarmService.ESSENTIAL, containerLabels::get);
+        return labels;
+    }
+
+    /**
+     * Returns the replica count or the marker of another mode. docker-java has no job modes, so every unknown mode
+     * counts as a job, whose tasks Holdfast ignores.
+     */
     static int replicas(EngineService service) {
         ServiceModeConfig mode = Objects.requireNonNullElseGet(service.spec().getMode(), ServiceModeConfig::new);
         if (mode.getReplicated() != null) {

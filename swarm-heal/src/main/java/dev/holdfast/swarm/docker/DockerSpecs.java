@@ -18,52 +18,49 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Reads the Swarm's specs in a form that fits every copy of it, with names in the place of ids. */
+/**
+ * Reads the specs of all Swarm objects in a normalised form, with names instead of ids and without Holdfast's
+ * own edits. Comparing the specs from before and after a forced new cluster shows which changes were lost.
+ */
 record DockerSpecs(DockerApi api) {
-    private static final String CONTAINER = "/TaskTemplate/ContainerSpec/";
-    private static final List<String> REFERENCES = List.of("Secret", "Config");
+    private static final int FINGERPRINT_LENGTH = 16;
 
-    /** {@return the ids of the healthy nodes, read after all else} */
-    ApiReply<Set<String>> read(Consumer<Spec> each) {
-        Map<String, String> networks = new HashMap<>();
-        return list("/networks" + DockerApi.filter("scope", "swarm"), ObjectNode.class, network -> {
-                    networks.put(text(network, "Id"), text(network, "Name"));
-                    each.accept(network(network));
-                })
-                .then(_ -> list("/services", Verbatim.class, item -> each.accept(service(spec(item), networks))))
-                .then(_ -> list(
-                        "/configs",
-                        Verbatim.class,
-                        item -> each.accept(whole(Kind.CONFIG, text(spec(item), "Name"), spec(item)))))
-                .then(_ -> list(
-                        "/secrets",
-                        Verbatim.class,
-                        item -> each.accept(new Spec(Kind.SECRET, text(spec(item), "Name"), text(item.id()), null))))
-                // Unlike the list of networks, this fails without a leader.
+    /**
+     * Passes each spec to the consumer and stops at the first failure. Returns the ids of the nodes that are healthy
+     * at the end.
+     */
+    ApiReply<Set<String>> read(Consumer<Spec> consumer) {
+        Map<String, String> networkNames = new HashMap<>();
+        Consumer<ObjectNode> onNetwork = network -> {
+            networkNames.put(text(network, "Id"), text(network, "Name"));
+            consumer.accept(networkSpec(network));
+        };
+        return api.forEach("/networks" + DockerApi.filter("scope", "swarm"), ObjectNode.class, onNetwork)
+                .then(_ -> readObjects("/services", item -> serviceSpec(rawSpec(item), networkNames), consumer))
+                .then(_ -> readObjects("/configs", DockerSpecs::configSpec, consumer))
+                .then(_ -> readObjects("/secrets", DockerSpecs::secretSpec, consumer))
+                // Unlike the list of networks, this request fails without a leader.
                 .then(_ -> api.get("/swarm", ObjectNode.class))
                 .then(swarm -> {
-                    each.accept(whole(Kind.SWARM, "settings or join tokens", swarm.retain("Spec", "JoinTokens"))
-                            .withoutJson());
-                    return api.list("/nodes", ObjectNode.class, node -> node);
-                })
-                .map(nodes -> {
-                    nodes.forEach(node -> DockerSwarmAdministration.removeDrain(node.withObject("/Spec")));
-                    byHost(nodes)
-                            .forEach((host, node) -> each.accept(whole(
-                                    Kind.NODE, host, node.withObject("/Spec").retain("Labels", "Availability"))));
-                    return nodes.stream()
-                            .filter(DockerSpecs::isHealthy)
-                            .map(node -> text(node, "ID"))
-                            .collect(Collectors.toSet());
+                    consumer.accept(swarmSpec(swarm));
+                    return readNodes(consumer);
                 });
     }
 
-    private <M> ApiReply<List<Boolean>> list(String path, Class<M> type, Consumer<M> each) {
-        return api.list(path, type, item -> {
-            each.accept(item);
-            return true;
+    private ApiReply<?> readObjects(String path, Function<Verbatim, Spec> toSpec, Consumer<Spec> consumer) {
+        return api.forEach(path, Verbatim.class, item -> consumer.accept(toSpec.apply(item)));
+    }
+
+    private ApiReply<Set<String>> readNodes(Consumer<Spec> consumer) {
+        return api.list("/nodes", ObjectNode.class, node -> node).map(nodes -> {
+            newestByHost(nodes).forEach((host, node) -> consumer.accept(nodeSpec(host, node)));
+            return nodes.stream()
+                    .filter(DockerSpecs::isHealthy)
+                    .map(node -> text(node, "ID"))
+                    .collect(Collectors.toSet());
         });
     }
 
@@ -73,8 +70,8 @@ record DockerSpecs(DockerApi api) {
                 : node.at("/Status/State").asText().equals("ready");
     }
 
-    /** A host that has joined again has two entries. The newer one counts. */
-    private static Map<String, ObjectNode> byHost(List<ObjectNode> nodes) {
+    /** Returns the newest node of each host name. A host that has rejoined the Swarm has several nodes. */
+    private static Map<String, ObjectNode> newestByHost(List<ObjectNode> nodes) {
         Map<String, ObjectNode> hosts = new TreeMap<>();
         nodes.stream()
                 .sorted(Comparator.comparing(node -> text(node, "CreatedAt")))
@@ -83,11 +80,31 @@ record DockerSpecs(DockerApi api) {
         return hosts;
     }
 
-    private static ObjectNode spec(Verbatim item) {
+    private static ObjectNode rawSpec(Verbatim item) {
         return Objects.requireNonNullElseGet(item.spec(), EngineJson.JSON::createObjectNode);
     }
 
-    private static Spec network(ObjectNode network) {
+    private static Spec configSpec(Verbatim config) {
+        return specWithJson(Kind.CONFIG, text(rawSpec(config), "Name"), rawSpec(config));
+    }
+
+    /** Uses the id as the fingerprint, because a secret's content is unreadable and immutable. */
+    private static Spec secretSpec(Verbatim secret) {
+        return new Spec(Kind.SECRET, text(rawSpec(secret), "Name"), text(secret.id()), null);
+    }
+
+    private static Spec swarmSpec(ObjectNode swarm) {
+        return specWithJson(Kind.SWARM, "settings or join tokens", swarm.retain("Spec", "JoinTokens"))
+                .withoutJson();
+    }
+
+    private static Spec nodeSpec(String host, ObjectNode node) {
+        ObjectNode spec = node.withObject("/Spec");
+        DockerSwarmAdministration.removeDrain(spec);
+        return specWithJson(Kind.NODE, host, spec.retain("Labels", "Availability"));
+    }
+
+    private static Spec networkSpec(ObjectNode network) {
         network.retain(
                 "Name",
                 "Driver",
@@ -106,7 +123,7 @@ record DockerSpecs(DockerApi api) {
         if (network.at("/ConfigFrom/Network").asText().isEmpty()) {
             network.remove("ConfigFrom");
         }
-        // The leader fills in the driver and the subnet a moment later.
+        // The leader fills in the driver and the subnet shortly after creation, which must not change the fingerprint.
         if (text(network, "Driver").isEmpty()) {
             network.put("Driver", "overlay");
         }
@@ -117,16 +134,19 @@ record DockerSpecs(DockerApi api) {
                 new Secret(network.toString()));
     }
 
-    private static Spec service(ObjectNode spec, Map<String, String> networks) {
+    private static Spec serviceSpec(ObjectNode spec, Map<String, String> networkNames) {
         DockerServiceGateway.removePin(spec);
         spec.withObject("/TaskTemplate").remove("ForceUpdate");
-        objects(spec, "/TaskTemplate/Networks")
-                .forEach(one -> one.put("Target", networks.getOrDefault(text(one, "Target"), text(one, "Target"))));
-        REFERENCES.forEach(kind -> objects(spec, CONTAINER + kind + "s").forEach(one -> one.remove(kind + "ID")));
-        return whole(Kind.SERVICE, text(spec, "Name"), spec);
+        for (ObjectNode attachment : objectsAt(spec, "/TaskTemplate/Networks")) {
+            String networkId = text(attachment, "Target");
+            attachment.put("Target", networkNames.getOrDefault(networkId, networkId));
+        }
+        objectsAt(spec, "/TaskTemplate/ContainerSpec/Secrets").forEach(secret -> secret.remove("SecretID"));
+        objectsAt(spec, "/TaskTemplate/ContainerSpec/Configs").forEach(config -> config.remove("ConfigID"));
+        return specWithJson(Kind.SERVICE, text(spec, "Name"), spec);
     }
 
-    private static List<ObjectNode> objects(JsonNode spec, String pointer) {
+    private static List<ObjectNode> objectsAt(JsonNode spec, String pointer) {
         return spec.at(pointer)
                 .valueStream()
                 .filter(JsonNode::isObject)
@@ -134,14 +154,14 @@ record DockerSpecs(DockerApi api) {
                 .toList();
     }
 
-    private static Spec whole(Kind kind, String name, ObjectNode spec) {
+    private static Spec specWithJson(Kind kind, String name, ObjectNode spec) {
         return new Spec(kind, name, fingerprint(spec), new Secret(spec.toString()));
     }
 
-    /** The engine makes no difference between a part that is empty and one that is missing. */
+    /** Returns a short hash of the spec. Empty parts are ignored, because Docker treats them like missing ones. */
     static String fingerprint(JsonNode spec) {
         return StateFolder.checksum(withoutEmptyParts(spec.deepCopy()).toString())
-                .substring(0, 16);
+                .substring(0, FINGERPRINT_LENGTH);
     }
 
     private static JsonNode withoutEmptyParts(JsonNode node) {

@@ -29,32 +29,38 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The engine's administrative calls. A join answers late: the engine tries for 20 s, and goes on in the background. */
+/** Implements {@link SwarmAdministration} with the Docker HTTP API. */
 public final class DockerSwarmAdministration implements SwarmAdministration {
 
+    /**
+     * The timeout is long because Docker tries a join for 20 seconds before it responds, and then continues in the
+     * background.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final String SAVED_INTERVAL = "holdfast.snapshot-interval";
+
+    private static final String SAVED_INTERVAL_LABEL = "holdfast.snapshot-interval";
 
     private final DockerApi api;
-    private final DockerSwarmGateway engine;
+    private final DockerSwarmGateway swarmGateway;
 
-    public DockerSwarmAdministration(EngineClient client, DockerSwarmGateway engine) {
+    public DockerSwarmAdministration(EngineClient client, DockerSwarmGateway swarmGateway) {
         this.api = new DockerApi(client, TIMEOUT);
-        this.engine = engine;
+        this.swarmGateway = swarmGateway;
     }
 
     @Override
     public ApiReply<NodeSetup> setup() {
         return StandaloneContainers.inspect(api, DockerSwarmAdministration::attachments)
-                .map(all -> new NodeSetup(
-                        engine.nodeAddresses().orElse(NodeAddresses.DEFAULTS),
-                        all.stream().flatMap(List::stream).toList()));
+                .map(attachments -> new NodeSetup(
+                        swarmGateway.nodeAddresses().orElse(NodeAddresses.DEFAULTS),
+                        attachments.stream().flatMap(List::stream).toList()));
     }
 
     private static List<Attachment> attachments(InspectContainerResponse container) {
+        if (!Boolean.TRUE.equals(StandaloneContainers.state(container).getRunning())) {
+            return List.of();
+        }
         return StandaloneContainers.swarmNetworks(container)
-                .filter(_ -> Boolean.TRUE.equals(
-                        StandaloneContainers.state(container).getRunning()))
                 .map(network -> new Attachment(
                         StandaloneContainers.name(container),
                         network.getKey(),
@@ -91,27 +97,29 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
             SwarmJoinTokens tokens = Objects.requireNonNullElseGet(swarm.getJoinTokens(), SwarmJoinTokens::new);
             String worker = text(tokens.getWorker());
             String manager = text(tokens.getManager());
-            return worker.isBlank() || manager.isBlank()
-                    ? new ApiReply.Failed<>(
-                            ConnectionFault.NOT_UNDERSTOOD, "the answer to GET /swarm has no join tokens")
-                    : new ApiReply.Ok<>(new JoinTokens(new Secret(worker), new Secret(manager)));
+            if (worker.isBlank() || manager.isBlank()) {
+                return new ApiReply.Failed<>(
+                        ConnectionFault.NOT_UNDERSTOOD, "the answer to GET /swarm has no join tokens");
+            }
+            return new ApiReply.Ok<>(new JoinTokens(new Secret(worker), new Secret(manager)));
         });
     }
 
     @Override
     public ApiReply<SwarmObjects> inventory() {
-        ApiReply<List<SwarmObjects.Item>> all = new ApiReply.Ok<>(List.of());
+        ApiReply<List<SwarmObjects.Item>> reply = new ApiReply.Ok<>(List.of());
         for (String kind : List.of("service", "secret", "config", "network", "node")) {
             String path = "/" + kind + "s" + (kind.equals("network") ? filter("scope", "swarm") : "");
             // Stops at the first failure.
-            all = all.then(before -> api.list(path, Verbatim.class, item -> item(kind, item))
-                    .map(list -> Stream.concat(before.stream(), sorted(list)).toList()));
+            reply = reply.then(earlierItems -> api.list(path, Verbatim.class, item -> toItem(kind, item))
+                    .map(list ->
+                            Stream.concat(earlierItems.stream(), sorted(list)).toList()));
         }
-        return all.then(items -> api.get("/swarm", ObjectNode.class).map(swarm -> {
+        return reply.then(items -> api.get("/swarm", ObjectNode.class).map(swarm -> {
             String settings = DockerSpecs.fingerprint(swarm.deepCopy().retain("Spec", "JoinTokens"));
-            var own = new SwarmObjects.Item("swarm", text(swarm, "ID"), "settings or join tokens", settings);
+            var swarmItem = new SwarmObjects.Item("swarm", text(swarm, "ID"), "settings or join tokens", settings);
             return new SwarmObjects(
-                    Stream.concat(items.stream(), Stream.of(own)).toList());
+                    Stream.concat(items.stream(), Stream.of(swarmItem)).toList());
         }));
     }
 
@@ -121,8 +129,11 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                 .sorted(Comparator.comparing(SwarmObjects.Item::name).thenComparing(SwarmObjects.Item::id));
     }
 
-    /** {@return the object without what engines and agents change by themselves; empty if nothing remains} */
-    private static Optional<SwarmObjects.Item> item(String kind, Verbatim item) {
+    /**
+     * Converts an object to an inventory item, ignoring the fields that Docker and Holdfast change by themselves.
+     * The result is empty for the ingress network and for a node with default settings.
+     */
+    private static Optional<SwarmObjects.Item> toItem(String kind, Verbatim item) {
         ObjectNode spec = item.spec();
         if (spec == null) {
             // A network has no spec: it can't be changed, only recreated under another id.
@@ -135,8 +146,10 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         }
         spec.remove("Role");
         removeDrain(spec);
-        boolean node = kind.equals("node");
-        if (node && spec.path("Labels").isEmpty() && text(spec, "Availability").equals("active")) {
+        boolean isNode = kind.equals("node");
+        if (isNode
+                && spec.path("Labels").isEmpty()
+                && text(spec, "Availability").equals("active")) {
             return Optional.empty();
         }
         String name = item.host() != null ? text(item.host().name()) : text(spec, "Name");
@@ -149,13 +162,14 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> inherit(String from, String to) {
-        return api.get("/nodes/" + from, Verbatim.class)
+    public ApiReply<String> inherit(String sourceNodeId, String targetNodeId) {
+        return api.get("/nodes/" + sourceNodeId, Verbatim.class)
                 .map(node -> Objects.requireNonNullElseGet(node.spec(), EngineJson.JSON::createObjectNode))
-                .then(spec -> api.update("/nodes/" + to, "", own -> {
-                    own.set("Labels", spec.path("Labels").isObject() ? spec.path("Labels") : own.objectNode());
-                    own.put("Availability", text(spec, "Availability"));
-                    removeDrain(own);
+                .then(source -> api.update("/nodes/" + targetNodeId, "", target -> {
+                    target.set(
+                            "Labels", source.path("Labels").isObject() ? source.path("Labels") : target.objectNode());
+                    target.put("Availability", text(source, "Availability"));
+                    removeDrain(target);
                 }));
     }
 
@@ -165,28 +179,32 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     /**
-     * A restarted manager skips its election only if the log after its last snapshot is short, and not empty (swarmkit,
-     * {@code campaignWhenAble}). Docker has no call for a snapshot, so this lowers the interval. A label keeps the old one meanwhile.
+     * {@inheritDoc}
+     *
+     * <p>A restarted manager skips the election timeout only if its log after the last snapshot is short but not
+     * empty (see {@code campaignWhenAble} in swarmkit). Docker has no API for taking a snapshot, so this method
+     * briefly sets the snapshot interval to 1. A label stores the original interval in case the agent crashes.
      */
     @Override
     public ApiReply<String> snapshot() {
-        return api.update("/swarm", "", spec -> {
-                    spec.withObject("/Labels")
-                            .putIfAbsent(
-                                    SAVED_INTERVAL,
-                                    spec.textNode(
-                                            spec.at("/Raft/SnapshotInterval").asText()));
-                    spec.withObject("/Raft").put("SnapshotInterval", 1);
-                })
-                .then(_ -> api.update(
-                        "/swarm",
-                        "",
-                        spec -> spec.withObject("/Raft")
-                                .put(
-                                        "SnapshotInterval",
-                                        spec.path("Labels").path(SAVED_INTERVAL).asLong())))
-                .then(_ -> api.update(
-                        "/swarm", "", spec -> spec.withObject("/Labels").remove(SAVED_INTERVAL)));
+        return updateSwarm(DockerSwarmAdministration::lowerSnapshotInterval)
+                .then(_ -> updateSwarm(DockerSwarmAdministration::restoreSnapshotInterval))
+                .then(_ -> updateSwarm(spec -> spec.withObject("/Labels").remove(SAVED_INTERVAL_LABEL)));
+    }
+
+    private ApiReply<String> updateSwarm(Consumer<ObjectNode> change) {
+        return api.update("/swarm", "", change);
+    }
+
+    private static void lowerSnapshotInterval(ObjectNode spec) {
+        String original = spec.at("/Raft/SnapshotInterval").asText();
+        spec.withObject("/Labels").putIfAbsent(SAVED_INTERVAL_LABEL, spec.textNode(original));
+        spec.withObject("/Raft").put("SnapshotInterval", 1);
+    }
+
+    private static void restoreSnapshotInterval(ObjectNode spec) {
+        long original = spec.path("Labels").path(SAVED_INTERVAL_LABEL).asLong();
+        spec.withObject("/Raft").put("SnapshotInterval", original);
     }
 
     static void setDrain(ObjectNode spec, boolean drained) {
@@ -196,7 +214,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         }
     }
 
-    /** A node that somebody has paused meanwhile stays so. */
+    /** Undoes a drain by Holdfast. A node that an operator has paused in the meantime stays paused. */
     static void removeDrain(ObjectNode spec) {
         if (spec.path("Labels") instanceof ObjectNode labels
                 && labels.remove(SwarmNode.DRAINED) != null
@@ -210,7 +228,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         return api.command("DELETE", "/nodes/" + nodeId + "?force=false", null);
     }
 
-    /** An engine's message could quote what it was sent. */
+    /** Masks the secret in a failure, because Docker's error message could quote the request. */
     private static ApiReply<String> redact(Secret secret, ApiReply<String> reply) {
         return switch (reply) {
             case ApiReply.Refused<String>(int status, String message) ->
@@ -222,7 +240,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<Set<String>> readSpecs(Consumer<Spec> each) {
-        return new DockerSpecs(api).read(each);
+    public ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer) {
+        return new DockerSpecs(api).read(consumer);
     }
 }

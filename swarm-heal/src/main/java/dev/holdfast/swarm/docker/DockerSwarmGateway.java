@@ -37,77 +37,86 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls the engine's HTTP API over docker-java's transport.
+ * Implements {@link SwarmGateway} with the Docker HTTP API and a few files in Docker's data root.
  *
- * <p>docker-java's {@code SwarmInfo} loses the cluster, and its init cannot carry {@code DataPathPort}, which a force would then reset to its
- * default. So these two are plain JSON.
+ * <p>{@code GET /info} and {@code POST /swarm/init} use plain JSON instead of docker-java's model. That model
+ * drops the cluster's settings from the former, and cannot send {@code DataPathPort} in the latter, so forcing a
+ * new cluster would reset the port.
  */
 public final class DockerSwarmGateway implements SwarmGateway {
 
-    /** A force was measured at 9 s. It takes longer if the engine runs into its own time-outs. */
+    /** Forcing a new cluster takes about 9 seconds, but much longer if Docker runs into its internal timeouts. */
     private static final Duration FORCE_TIMEOUT = Duration.ofSeconds(90);
 
     private final DockerApi pollApi;
     private final DockerApi forceApi;
-    private final EngineCrashLog log = new EngineCrashLog();
+    private final EngineCrashLog crashLog = new EngineCrashLog();
     private final RaftLog raftLog = new RaftLog();
-    private final StaleLeaderDetector heartbeats;
-    private volatile String dataFolder = "";
+    private final StaleLeaderDetector staleLeaderDetector;
+    private volatile String dataRoot = "";
     private volatile boolean liveRestore;
-    private volatile NodeAddresses forcedWith = NodeAddresses.DEFAULTS;
+    /** The address options of the last force. A retry uses them if Docker's state file is no longer readable. */
+    private volatile NodeAddresses lastForceAddresses = NodeAddresses.DEFAULTS;
 
-    /** A gateway that believes the engine. */
+    /** Creates a gateway without detection of a stale leader. */
     public DockerSwarmGateway(EngineClient client) {
         this(client, StaleLeaderDetector.unchecked());
     }
 
-    /** The same, but it does not believe an engine that claims to lead without a quorum. */
-    public DockerSwarmGateway(EngineClient client, StaleLeaderDetector heartbeats) {
-        this(client, DockerApi.READ_TIMEOUT, heartbeats);
+    /** Creates a gateway that reports a failed poll if Docker claims to be the leader but has no quorum. */
+    public DockerSwarmGateway(EngineClient client, StaleLeaderDetector staleLeaderDetector) {
+        this(client, DockerApi.READ_TIMEOUT, staleLeaderDetector);
     }
 
-    DockerSwarmGateway(EngineClient client, Duration readTimeout, StaleLeaderDetector heartbeats) {
-        this.heartbeats = heartbeats;
+    DockerSwarmGateway(EngineClient client, Duration readTimeout, StaleLeaderDetector staleLeaderDetector) {
+        this.staleLeaderDetector = staleLeaderDetector;
         this.pollApi = new DockerApi(client, readTimeout);
         this.forceApi = new DockerApi(client, FORCE_TIMEOUT);
     }
 
     @Override
     public EngineReplies observe() {
-        ApiReply<EngineInfo> info = pollApi.get("/info", JsonNode.class).then(answer -> {
-            String folder = text(answer, "DockerRootDir");
-            dataFolder = folder.isEmpty() ? dataFolder : folder;
-            liveRestore = answer.path("LiveRestoreEnabled").asBoolean();
-            return info(answer);
+        ApiReply<EngineInfo> info = pollApi.get("/info", JsonNode.class).then(response -> {
+            String folder = text(response, "DockerRootDir");
+            dataRoot = folder.isEmpty() ? dataRoot : folder;
+            liveRestore = response.path("LiveRestoreEnabled").asBoolean();
+            return info(response);
         });
         if (info instanceof ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail)) {
-            String crashCause = fault == ConnectionFault.NOT_RUNNING ? log.crashCause() : "";
+            String crashCause = fault == ConnectionFault.NOT_RUNNING ? crashLog.crashCause() : "";
             return new EngineReplies(
                     crashCause.isEmpty()
                             ? info
                             : new ApiReply.Failed<>(fault, detail + "; its log ends with: " + crashCause),
                     new ApiReply.NotAsked<>());
         }
-        log.forget();
-        if (!(info instanceof ApiReply.Ok<EngineInfo>(EngineInfo engine)) || !isWorthAsking(engine)) {
-            return new EngineReplies(info, new ApiReply.NotAsked<>());
+        crashLog.forget();
+        if (info instanceof ApiReply.Ok<EngineInfo>(EngineInfo swarm) && canListNodes(swarm)) {
+            return new EngineReplies(info, listNodesUnlessStale(swarm.nodeId()));
         }
-        return new EngineReplies(
-                info,
-                nodes(pollApi, "")
-                        .then(nodes -> heartbeats.isStuck(engine.nodeId(), nodes)
-                                ? new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, StaleLeaderDetector.STUCK)
-                                : new ApiReply.Ok<>(nodes)));
+        return new EngineReplies(info, new ApiReply.NotAsked<>());
     }
 
-    /** Only a manager answers GET /nodes. If /info has just timed out after 20 s, /nodes would time out too. */
-    private static boolean isWorthAsking(EngineInfo info) {
+    private ApiReply<List<SwarmNode>> listNodesUnlessStale(String ownNodeId) {
+        return nodes(pollApi, "").then(nodes -> {
+            if (staleLeaderDetector.isStuck(ownNodeId, nodes)) {
+                return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, StaleLeaderDetector.STUCK);
+            }
+            return new ApiReply.Ok<>(nodes);
+        });
+    }
+
+    /**
+     * Only a manager can list nodes. If {@code /info} has just run into Docker's 20-second deadline, {@code /nodes}
+     * would too.
+     */
+    private static boolean canListNodes(EngineInfo info) {
         return info.controlAvailable() && !info.error().toLowerCase(Locale.ROOT).contains("deadline");
     }
 
     @Override
     public String dataFolder() {
-        return dataFolder;
+        return dataRoot;
     }
 
     @Override
@@ -118,19 +127,19 @@ public final class DockerSwarmGateway implements SwarmGateway {
     @Override
     public long freeBytes() {
         // In a container the folder is usually missing, and both numbers are 0.
-        File folder = new File(dataFolder);
-        return !dataFolder.isEmpty() && folder.getTotalSpace() > 0 ? folder.getFreeSpace() : Long.MAX_VALUE;
+        File folder = new File(dataRoot);
+        return !dataRoot.isEmpty() && folder.getTotalSpace() > 0 ? folder.getFreeSpace() : Long.MAX_VALUE;
     }
 
     @Override
     public long lastIndex() {
-        return raftLog.lastIndex(Path.of(dataFolder));
+        return raftLog.lastIndex(Path.of(dataRoot));
     }
 
     @Override
     public boolean isKeyEncrypted() {
-        // PEM marks both of its formats with this word.
-        try (Stream<String> lines = Files.lines(Path.of(dataFolder, "swarm/certificates/swarm-node.key"))) {
+        // The pattern matches the headers of both PKCS #8 and legacy PEM encryption.
+        try (Stream<String> lines = Files.lines(Path.of(dataRoot, "swarm/certificates/swarm-node.key"))) {
             return lines.anyMatch(line -> line.matches("(-----BEGIN |Proc-Type: 4,)ENCRYPTED.*"));
         } catch (IOException | UncheckedIOException e) {
             return false;
@@ -144,12 +153,12 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     Optional<NodeAddresses> nodeAddresses() {
-        return DockerNodeAddresses.read(dataFolder);
+        return DockerNodeAddresses.read(dataRoot);
     }
 
     private ObjectNode forceBody(ForceRequest request) {
-        forcedWith = nodeAddresses().orElse(forcedWith);
-        ObjectNode body = new DockerNodeAddresses(forcedWith)
+        lastForceAddresses = nodeAddresses().orElse(lastForceAddresses);
+        ObjectNode body = new DockerNodeAddresses(lastForceAddresses)
                 .request(request.advertiseAddress(), request.port())
                 .put("ForceNewCluster", true);
         ClusterFacts cluster = request.cluster();
@@ -171,8 +180,8 @@ public final class DockerSwarmGateway implements SwarmGateway {
         }
         List<Manager> remote = swarm.path("RemoteManagers")
                 .valueStream()
-                .map(m -> new Manager(
-                        text(m, "NodeID"), "", Endpoint.parse(text(m, "Addr"), Endpoint.SWARM_PORT), "", false))
+                .map(peer -> new Manager(
+                        text(peer, "NodeID"), "", Endpoint.parse(text(peer, "Addr"), Endpoint.SWARM_PORT), "", false))
                 .toList();
         return new ApiReply.Ok<>(new EngineInfo(
                 text(swarm, "LocalNodeState"),
@@ -181,10 +190,10 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 text(swarm, "NodeAddr"),
                 text(swarm, "Error"),
                 remote,
-                cluster(swarm.path("Cluster"))));
+                parseCluster(swarm.path("Cluster"))));
     }
 
-    private static @Nullable ClusterFacts cluster(JsonNode cluster) {
+    private static @Nullable ClusterFacts parseCluster(JsonNode cluster) {
         String id = text(cluster, "ID");
         boolean autolock = cluster.at("/Spec/EncryptionConfig/AutoLockManagers").asBoolean(false);
         int port = cluster.path("DataPathPort").asInt(0);
@@ -198,23 +207,26 @@ public final class DockerSwarmGateway implements SwarmGateway {
     static ApiReply<List<SwarmNode>> nodes(DockerApi api, String filter) {
         return api.list("/nodes" + filter, com.github.dockerjava.api.model.SwarmNode.class, DockerSwarmGateway::node)
                 .map(nodes -> nodes.stream()
-                        .map(node -> withTrueReachability(node, nodes))
+                        .map(node -> correctReachability(node, nodes))
                         .toList());
     }
 
-    /** The leader reports a dead manager as reachable if another manager now has its address. This corrects that. */
-    private static SwarmNode withTrueReachability(SwarmNode old, List<SwarmNode> all) {
-        Manager raft = old.manager();
-        if (raft == null || raft.endpoint() == null || !old.state().equals("down")) {
-            return old;
+    /**
+     * Marks a dead manager as unreachable if another manager has taken over its address. The leader wrongly reports
+     * such a manager as reachable.
+     */
+    private static SwarmNode correctReachability(SwarmNode node, List<SwarmNode> nodes) {
+        Manager raft = node.manager();
+        if (raft == null || raft.endpoint() == null || !node.state().equals("down")) {
+            return node;
         }
-        boolean replaced = all.stream()
+        boolean replaced = nodes.stream()
                 .filter(SwarmNode::isReady)
                 .map(SwarmNode::manager)
                 .anyMatch(other -> other != null && raft.endpoint().equals(other.endpoint()));
         return replaced
-                ? old.withManager(new Manager(raft.id(), raft.hostname(), raft.endpoint(), "unreachable", false))
-                : old;
+                ? node.withManager(new Manager(raft.id(), raft.hostname(), raft.endpoint(), "unreachable", false))
+                : node;
     }
 
     static SwarmNode node(com.github.dockerjava.api.model.SwarmNode node) {
@@ -233,14 +245,15 @@ public final class DockerSwarmGateway implements SwarmGateway {
         }
         Set<String> labels = new HashSet<>(
                 spec.map(SwarmNodeSpec::getLabels).orElse(Map.of()).keySet());
-        // Holdfast's own drain is hidden, so that it neither moves the address nor is taken for the owner's choice.
-        boolean ownDrain = labels.remove(SwarmNode.DRAINED);
+        // Hide Holdfast's own drain, so that it neither moves the virtual address nor looks like the operator's
+        // choice.
+        boolean drainedByHoldfast = labels.remove(SwarmNode.DRAINED);
         String availability = name(spec.map(SwarmNodeSpec::getAvailability));
         return new SwarmNode(
                 id,
                 hostname,
                 name(spec.map(SwarmNodeSpec::getRole)),
-                ownDrain && availability.equals("drain") ? "active" : availability,
+                drainedByHoldfast && availability.equals("drain") ? "active" : availability,
                 name(status.map(SwarmNodeStatus::getState)),
                 address,
                 node.getVersion() == null ? 0 : orZero(node.getVersion().getIndex()),

@@ -30,25 +30,28 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent's one client of a Docker engine, on docker-java's transport. Each call has its own connection, thread and deadline, so a call that
- * hangs delays no other. An interrupt ends a call. Nothing stays open between calls, so there is nothing to close. Thread-safe.
+ * The agent's HTTP client for the Docker daemon, built on docker-java's transport. Each request has its own
+ * connection, thread and deadline, so a hanging request delays no other. Interrupting the caller cancels its
+ * request. The client is thread-safe, and needs no closing because nothing stays open between requests.
  *
- * <p>Never logs the body of a request or of a successful answer, and never puts it into a failure: both may hold a token.
+ * <p>The bodies of requests and of successful responses may contain join tokens, so they never appear in logs or
+ * failures.
  */
 public final class EngineClient {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT_MARGIN = Duration.ofMillis(500);
     private static final int MAX_ERROR_BYTES = 16 << 10;
 
     private final URI dockerHost;
-    private @Nullable DockerHttpClient client;
+    private @Nullable DockerHttpClient transport;
 
-    /** Reads the body of a successful answer. */
+    /** Parses the body of a successful response. */
     interface BodyReader<T> {
         T read(InputStream body) throws IOException;
     }
 
-    /** Connects at the first request. */
+    /** Creates a client without connecting yet. */
     public EngineClient(URI dockerHost) {
         this.dockerHost = dockerHost;
     }
@@ -57,15 +60,15 @@ public final class EngineClient {
         return dockerHost;
     }
 
-    /** Created at the first request, because loading its classes would delay the agent's start. */
-    private synchronized DockerHttpClient client() {
-        if (client == null) {
-            client = connect();
+    /** Creates the transport lazily, because loading its classes would delay the agent's start. */
+    private synchronized DockerHttpClient transport() {
+        if (transport == null) {
+            transport = createTransport();
         }
-        return client;
+        return transport;
     }
 
-    private DockerHttpClient connect() {
+    private DockerHttpClient createTransport() {
         return new ApacheDockerHttpClient.Builder()
                 .dockerHost(dockerHost)
                 // No call waits for another. The callers are few, and each makes one call at a time.
@@ -76,69 +79,72 @@ public final class EngineClient {
                 .build();
     }
 
-    /** The transport's time-out does not apply to Unix sockets, so enforce it here. An interrupt closes the socket. */
+    /**
+     * Sends a request and waits for the response. The transport's own timeout does not apply to Unix sockets, so the
+     * exchange runs on a separate thread, and interrupting that thread closes the socket.
+     */
     <T> ApiReply<T> send(String method, String path, @Nullable JsonNode body, Duration timeout, BodyReader<T> reader) {
         if (Thread.currentThread().isInterrupted()) {
             return new ApiReply.NotAsked<>();
         }
-        AtomicBoolean begun = new AtomicBoolean();
-        FutureTask<ApiReply<T>> answer = new FutureTask<>(() -> exchange(method, path, body, stream -> {
-            begun.set(true);
+        AtomicBoolean responseStarted = new AtomicBoolean();
+        FutureTask<ApiReply<T>> task = new FutureTask<>(() -> exchange(method, path, body, stream -> {
+            responseStarted.set(true);
             return reader.read(stream);
         }));
-        // Virtual threads may all be held up by a file system that hangs.
-        Thread.ofPlatform().daemon().name("engine").start(answer);
+        // Use a platform thread, because a hanging file system can block all carriers of virtual threads.
+        Thread.ofPlatform().daemon().name("engine").start(task);
         try {
-            return answer.get(timeout.toMillis() + 500, TimeUnit.MILLISECONDS);
+            return task.get(timeout.plus(TIMEOUT_MARGIN).toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            // The engine begins to answer a GET when it has the whole answer. Then this host is too slow for its size.
-            return begun.get() && method.equals("GET")
-                    ? new ApiReply.Failed<>(
-                            ConnectionFault.TOO_LARGE,
-                            "the answer is too large to read in " + timeout.toSeconds() + " s")
-                    : new ApiReply.Failed<>(
-                            ConnectionFault.NO_ANSWER, "no answer within " + timeout.toSeconds() + " s");
+            if (responseStarted.get() && method.equals("GET")) {
+                // Docker starts a GET response only when it has all the data, so the time went into reading it.
+                return new ApiReply.Failed<>(
+                        ConnectionFault.TOO_LARGE, "the answer is too large to read in " + timeout.toSeconds() + " s");
+            }
+            return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "no answer within " + timeout.toSeconds() + " s");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "interrupted");
         } catch (ExecutionException e) {
             throw new IllegalStateException(e.getCause());
         } finally {
-            answer.cancel(true);
+            task.cancel(true);
         }
     }
 
     private <T> ApiReply<T> exchange(String method, String path, @Nullable JsonNode body, BodyReader<T> reader) {
-        // Do not reuse connections: an engine restart breaks them, and a request that changes something is not retried.
+        // Do not reuse connections: a restart of Docker breaks them, and a mutating request is never retried.
         var request =
                 DockerHttpClient.Request.builder().method(method).path(path).putHeader("Connection", "close");
         if (body != null) {
             request.putHeader("Content-Type", "application/json");
         }
-        // Send a stream, even an empty one. Otherwise the client repeats the request after a 503.
-        // Only the start of a container refuses a stream. It does no harm twice.
+        // A streamed body, even an empty one, stops the HTTP client from retrying after a 503. Only the request that
+        // starts a container rejects a streamed body, and that request is idempotent.
         if (!method.equals("GET") && !path.matches("/containers/[^/]+/start")) {
             String text = body == null ? "" : body.toString();
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }
-        try (DockerHttpClient.Response response = client().execute(request.build())) {
+        try (DockerHttpClient.Response response = transport().execute(request.build())) {
             int status = response.getStatusCode();
             return status >= 200 && status < 300
                     ? new ApiReply.Ok<>(reader.read(response.getBody()))
-                    : new ApiReply.Refused<>(status, message(response.getBody().readNBytes(MAX_ERROR_BYTES)));
+                    : new ApiReply.Refused<>(
+                            status, parseErrorMessage(response.getBody().readNBytes(MAX_ERROR_BYTES)));
         } catch (JacksonException e) {
-            // Only the messages of limits never quote the answer.
-            return Objects.requireNonNullElse(e.getCause(), e) instanceof StreamConstraintsException limit
-                    ? new ApiReply.Failed<>(
-                            ConnectionFault.TOO_LARGE, "the answer is too large: " + limit.getOriginalMessage())
-                    : new ApiReply.Failed<>(
-                            ConnectionFault.NOT_UNDERSTOOD, "the answer is not JSON of the expected form");
+            // Jackson's messages may quote the response, except for those about exceeded limits.
+            if (Objects.requireNonNullElse(e.getCause(), e) instanceof StreamConstraintsException limit) {
+                return new ApiReply.Failed<>(
+                        ConnectionFault.TOO_LARGE, "the answer is too large: " + limit.getOriginalMessage());
+            }
+            return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "the answer is not JSON of the expected form");
         } catch (IOException | RuntimeException e) {
-            return new ApiReply.Failed<>(fault(e), detail(e));
+            return new ApiReply.Failed<>(classifyFailure(e), describeFailure(e));
         }
     }
 
-    private static String message(byte[] body) {
+    private static String parseErrorMessage(byte[] body) {
         String text = new String(body, StandardCharsets.UTF_8).strip();
         try {
             text = Objects.requireNonNullElse(
@@ -149,23 +155,23 @@ public final class EngineClient {
         return EngineJson.text(text);
     }
 
-    private ConnectionFault fault(Throwable failure) {
+    private ConnectionFault classifyFailure(Throwable failure) {
         if (isUnixSocketForbidden()) {
             return ConnectionFault.PERMISSION_DENIED;
         }
-        for (Throwable t = failure; t != null; t = t.getCause()) {
-            String text = String.valueOf(t.getMessage()).toLowerCase(Locale.ROOT);
-            if (t instanceof AccessDeniedException || text.contains("permission denied")) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            String text = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
+            if (cause instanceof AccessDeniedException || text.contains("permission denied")) {
                 return ConnectionFault.PERMISSION_DENIED;
             }
             if (text.contains("connect timed out")) {
                 return ConnectionFault.NOT_RUNNING;
             }
-            if (t instanceof SocketTimeoutException || text.contains("timed out") || text.contains("timeout")) {
+            if (cause instanceof SocketTimeoutException || text.contains("timed out") || text.contains("timeout")) {
                 return ConnectionFault.NO_ANSWER;
             }
-            if (t instanceof SocketException
-                    || t instanceof NoSuchFileException
+            if (cause instanceof SocketException
+                    || cause instanceof NoSuchFileException
                     || text.contains("no such file")
                     || text.contains("connection refused")) {
                 return ConnectionFault.NOT_RUNNING;
@@ -179,11 +185,11 @@ public final class EngineClient {
         return Files.exists(socket) && !Files.isWritable(socket);
     }
 
-    private static String detail(Throwable failure) {
-        Throwable last = failure;
-        while ((last.getMessage() == null || last instanceof RuntimeException) && last.getCause() != null) {
-            last = last.getCause();
+    private static String describeFailure(Throwable failure) {
+        Throwable cause = failure;
+        while ((cause.getMessage() == null || cause instanceof RuntimeException) && cause.getCause() != null) {
+            cause = cause.getCause();
         }
-        return last.getMessage() == null ? last.getClass().getSimpleName() : last.getMessage();
+        return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
     }
 }

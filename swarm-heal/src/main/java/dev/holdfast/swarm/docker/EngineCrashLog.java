@@ -7,27 +7,29 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads from the systemd journal, if there is one, why the engine exited. An engine with damaged Swarm data panics at
- * each start, and only its log shows that.
+ * Finds out from the systemd journal, if there is one, why the Docker daemon exited. A daemon with corrupt Swarm
+ * data panics at every start, and only its log shows that.
  */
 final class EngineCrashLog {
 
-    /** Selects only the engine's own output. With the journald log driver, containers log under the same unit. */
-    private static final List<String> JOURNAL = List.of(
+    /** Prints only the daemon's own output. With the journald log driver, containers log under the same unit. */
+    private static final List<String> JOURNAL_COMMAND = List.of(
             "journalctl", "--unit", "docker", "--lines", "300", "--output", "cat", "--no-pager", "_TRANSPORT=stdout");
 
     private static final Duration READ_INTERVAL = Duration.ofSeconds(30);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int MAX_BYTES = 1 << 20;
     private static final int MAX_LINE_LENGTH = 300;
-    private static final Pattern CALL_IN_RAFT_LOG = Pattern.compile("\\w{0,20}/wal\\.\\S{1,80}\\(");
+    private static final Pattern WAL_STACK_FRAME = Pattern.compile("\\w{0,20}/wal\\.\\S{1,80}\\(");
 
     /**
-     * Matches a crash or, in group 1, a start or normal stop. Skips the logger's own panic, which has no cause in it.
+     * Matches a line that reports a crash or, in group 1, a start or a normal stop. The panic that the logrus logger
+     * raises is skipped, because it names no cause.
      */
     private static final Pattern LIFECYCLE_LINE =
             Pattern.compile("(?m)^.*(?:level(?:=|\":\")(?:panic|fatal)\\b|panic: (?!\\(\\*logrus)"
@@ -37,25 +39,28 @@ final class EngineCrashLog {
     private final List<String> command;
     private final AtomicBoolean reading = new AtomicBoolean();
     private volatile String cause = "";
-    private volatile long readNanos;
+    private volatile long lastReadNanos;
 
     EngineCrashLog() {
-        this(JOURNAL);
+        this(JOURNAL_COMMAND);
     }
 
     EngineCrashLog(List<String> command) {
         this.command = command;
-        this.readNanos = System.nanoTime() - READ_INTERVAL.toNanos();
+        this.lastReadNanos = System.nanoTime() - READ_INTERVAL.toNanos();
     }
 
-    /** {@return the last known cause, or empty} Does not block: the log is read in the background. */
+    /**
+     * Returns the cached cause of the crash, if there is one. This method never blocks; it refreshes a stale cache
+     * in the background.
+     */
     String crashCause() {
-        if (System.nanoTime() - readNanos >= READ_INTERVAL.toNanos() && reading.compareAndSet(false, true)) {
+        if (System.nanoTime() - lastReadNanos >= READ_INTERVAL.toNanos() && reading.compareAndSet(false, true)) {
             Thread.ofVirtual().name("engine-log").start(() -> {
                 try {
                     cause = findCrashLine(read());
                 } finally {
-                    readNanos = System.nanoTime();
+                    lastReadNanos = System.nanoTime();
                     reading.set(false);
                 }
             });
@@ -63,10 +68,10 @@ final class EngineCrashLog {
         return cause;
     }
 
-    /** Clears the cause, because the engine runs again. */
+    /** Clears the cache. Call this when the daemon is running again. */
     void forget() {
         cause = "";
-        readNanos = System.nanoTime() - READ_INTERVAL.toNanos();
+        lastReadNanos = System.nanoTime() - READ_INTERVAL.toNanos();
     }
 
     private String read() {
@@ -85,20 +90,22 @@ final class EngineCrashLog {
         }
     }
 
-    /** {@return the line that shows why the engine crashed; empty if it did not} */
+    /** Returns the log line that shows why the daemon crashed, or empty if its last run did not end in a crash. */
     static String findCrashLine(String log) {
         return LIFECYCLE_LINE
                 .matcher(log)
                 .results()
                 .reduce((_, last) -> last)
                 .filter(last -> last.group(1) == null)
-                .map(last -> {
-                    String line = last.group().strip();
-                    // Some damage shows only in the stack trace.
-                    Matcher call = CALL_IN_RAFT_LOG.matcher(log);
-                    return line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH))
-                            + (call.find(last.end()) ? ", in " + call.group() + ")" : "");
-                })
+                .map(crash -> describeCrash(crash, log))
                 .orElse("");
+    }
+
+    private static String describeCrash(MatchResult crash, String log) {
+        String line = crash.group().strip();
+        String summary = line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH));
+        // Some corruption of the Raft log shows only in the stack trace.
+        Matcher frame = WAL_STACK_FRAME.matcher(log);
+        return frame.find(crash.end()) ? summary + ", in " + frame.group() + ")" : summary;
     }
 }

@@ -47,12 +47,17 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Binds the engine's answers to docker-java's model types. */
+/**
+ * The Jackson mapper that binds Docker's responses to docker-java's model, with extensions where that model
+ * lacks a field. Docker omits empty values from its JSON, and the static helpers turn the resulting nulls back
+ * into empty values.
+ */
 final class EngineJson {
 
     /**
-     * Of these types only the named fields are read; <b>the other getters return null</b>. That saves memory, and the model is wrong about some fields:
-     * a service with {@code --group} or a task with a GPU would fail the whole list.
+     * The JSON fields that are bound for each of these types. <b>The getters of all other fields return null.</b>
+     * Skipping fields saves memory and avoids errors in docker-java's model: a service with {@code --group} or a
+     * task with a GPU would make a whole list fail to parse.
      */
     private static final Map<Class<?>, Set<String>> FIELDS = Map.ofEntries(
             entry(
@@ -92,8 +97,8 @@ final class EngineJson {
             entry(NetworkSettings.class, Set.of("Networks")),
             entry(ContainerNetwork.class, Set.of("NetworkID", "Aliases")));
 
-    /** Texts that are kept, such as names and error messages, are cut to this length. */
-    private static final int MAX_TEXT = 500;
+    /** The length at which names, error messages and other retained strings are truncated. */
+    private static final int MAX_TEXT_LENGTH = 500;
 
     static final JsonMapper JSON = JsonMapper.builder(BoundedParser.factory())
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -116,18 +121,24 @@ final class EngineJson {
 
     private EngineJson() {}
 
-    /** The model lacks cluster volumes. They take the place of Windows' pipes: neither keeps data on a host. */
+    /**
+     * A Jackson mix-in that parses the mount type {@code cluster}, which docker-java lacks, as {@code NPIPE}.
+     * Neither type stores data on the host.
+     */
     enum MountTypes {
         @JsonAlias("cluster")
         NPIPE
     }
 
-    /** A container that wants an address. The ports of the others are not read, because a range makes thousands. */
+    /**
+     * A container that claims a virtual address. The subclass exists to bind more {@link #FIELDS}, notably the
+     * ports, which can number thousands.
+     */
     static final class LabelledContainer extends Container {
         private static final long serialVersionUID = 1L;
     }
 
-    /** A task with the field that the model lacks. */
+    /** A task with its network attachments, which docker-java lacks. */
     static final class EngineTask extends Task {
         @JsonProperty("NetworksAttachments")
         JsonNode attachments = MissingNode.getInstance();
@@ -144,12 +155,12 @@ final class EngineJson {
             return name(Optional.ofNullable(getDesiredState()));
         }
 
-        /** {@return 0 for a task of a global service} */
+        /** Returns the replica number, or 0 for a task of a global service. */
         int slot() {
             return Objects.requireNonNullElse(getSlot(), 0);
         }
 
-        /** {@return Docker's default, if the service sets none} */
+        /** Returns the restart delay, or Docker's default if the service sets none. */
         Duration restartDelay() {
             return Optional.ofNullable(getSpec())
                     .map(TaskSpec::getRestartPolicy)
@@ -159,7 +170,10 @@ final class EngineJson {
         }
     }
 
-    /** The engine leaves out the empty parts of a service. These methods return them empty. */
+    /**
+     * A service with its previous labels, and with accessors that return empty objects for the parts that Docker
+     * omits.
+     */
     static final class EngineService extends Service {
         record Previous(@JsonProperty("Labels") @Nullable Map<String, String> labels) {}
 
@@ -167,7 +181,10 @@ final class EngineJson {
         @Nullable
         Previous previous;
 
-        /** Swarm takes a pin for an update that lasts while the service waits for its host. */
+        /**
+         * Returns whether the last update added Holdfast's placement constraint. Swarm reports that update as unfinished
+         * while the pinned host is down.
+         */
         boolean lastUpdateWasPin() {
             return previous != null
                     && !orEmpty(previous.labels()).containsKey(SwarmService.PIN)
@@ -199,7 +216,10 @@ final class EngineJson {
         }
     }
 
-    /** Any object of the Swarm, with a spec that is sent back or compared. Nothing of that spec is dropped or shortened. */
+    /**
+     * Any Swarm object with its spec as raw JSON. Nothing in the spec is dropped or truncated, so it can be written
+     * back or compared.
+     */
     record Verbatim(
             @JsonProperty("ID") @JsonAlias("Id") @Nullable String id,
             @JsonProperty("Name") @Nullable String name,
@@ -211,8 +231,12 @@ final class EngineJson {
         record Host(@JsonProperty("Hostname") @Nullable String name) {}
     }
 
+    /** Returns the string truncated to {@link #MAX_TEXT_LENGTH}, or an empty string if Docker omitted it. */
     static String text(@Nullable String text) {
-        return text == null ? "" : text.length() > MAX_TEXT ? text.substring(0, MAX_TEXT) + "..." : text;
+        if (text == null) {
+            return "";
+        }
+        return text.length() > MAX_TEXT_LENGTH ? text.substring(0, MAX_TEXT_LENGTH) + "..." : text;
     }
 
     static String text(Optional<String> text) {
@@ -223,12 +247,13 @@ final class EngineJson {
         return node.path(field).asText("");
     }
 
-    /** {@return the engine's word for a constant; "unknown" for one of a newer engine} */
+    /** Returns Docker's name for an enum constant, or "unknown" if docker-java did not recognise the value. */
     static String name(Optional<? extends Enum<?>> constant) {
         return constant.map(known -> known.name().toLowerCase(Locale.ROOT).intern())
                 .orElse("unknown");
     }
 
+    /** Parses a timestamp. A missing or invalid one becomes {@link Instant#EPOCH}. */
     static Instant instant(@Nullable String text) {
         try {
             return Instant.parse(text(text));

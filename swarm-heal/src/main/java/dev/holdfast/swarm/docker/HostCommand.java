@@ -12,29 +12,42 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs the command that restarts Docker from an agent in a container: in a short-lived privileged container that enters the host. */
+/**
+ * Restarts Docker when the agent itself runs in a container. The restart command runs in a short-lived
+ * privileged container that enters the host's mount namespace.
+ */
 public final class HostCommand {
-    /** Docker mounts this file into every container, and its source names the container. */
-    private static final Pattern OWN_ID = Pattern.compile("/([0-9a-f]{64})/hostname /etc/hostname ");
+    /**
+     * Extracts the container id from {@code mountinfo}. Docker mounts {@code /etc/hostname} from a directory that is
+     * named after the id.
+     */
+    private static final Pattern OWN_CONTAINER_ID = Pattern.compile("/([0-9a-f]{64})/hostname /etc/hostname ");
 
     private HostCommand() {}
 
-    /** {@return the outcome, unless the restart ends the agent first} */
+    /**
+     * Runs the command on the host and returns its outcome. The restart may stop the agent before this method
+     * returns.
+     */
     public static ApiReply<String> restartDocker(EngineClient client, List<String> command, Duration timeout) {
         DockerApi api = new DockerApi(client, timeout);
-        return ownId().then(id -> api.get("/containers/" + id + "/json", JsonNode.class))
-                .then(own -> {
-                    // With any other policy the agent may not return, and its node would stay drained.
-                    if (!own.at("/HostConfig/RestartPolicy/Name").asText().equals("always")) {
+        return findOwnContainerId()
+                .then(id -> api.get("/containers/" + id + "/json", JsonNode.class))
+                .then(ownContainer -> {
+                    // With any other policy the agent might not restart, and its node would stay drained.
+                    if (!ownContainer
+                            .at("/HostConfig/RestartPolicy/Name")
+                            .asText()
+                            .equals("always")) {
                         return failure("the agent's container needs the restart policy always");
                     }
-                    return run(api, own.path("Image").asText(), command);
+                    return run(api, ownContainer.path("Image").asText(), command);
                 });
     }
 
-    private static ApiReply<String> ownId() {
+    private static ApiReply<String> findOwnContainerId() {
         try {
-            Matcher id = OWN_ID.matcher(Files.readString(Path.of("/proc/self/mountinfo")));
+            Matcher id = OWN_CONTAINER_ID.matcher(Files.readString(Path.of("/proc/self/mountinfo")));
             return id.find() ? new ApiReply.Ok<>(id.group(1)) : failure("the agent can't find its own container");
         } catch (IOException e) {
             return failure(e.toString());
@@ -58,15 +71,15 @@ public final class HostCommand {
                 .put("AutoRemove", true);
         return api.post("/containers/create", container)
                 .map(created -> "/containers/" + created.path("Id").asText())
-                .then(path -> api.command("POST", path + "/start", null).then(_ -> awaitEnd(api, path, command)));
+                .then(path -> api.command("POST", path + "/start", null).then(_ -> awaitExit(api, path, command)));
     }
 
-    private static ApiReply<String> awaitEnd(DockerApi api, String path, List<String> command) {
-        ApiReply<JsonNode> end = api.post(path + "/wait", EngineJson.JSON.createObjectNode());
-        if (end instanceof ApiReply.Failed<JsonNode> lost && lost.fault() != ConnectionFault.NO_ANSWER) {
+    private static ApiReply<String> awaitExit(DockerApi api, String path, List<String> command) {
+        ApiReply<JsonNode> exit = api.post(path + "/wait", EngineJson.JSON.createObjectNode());
+        if (exit instanceof ApiReply.Failed<JsonNode> failed && failed.fault() != ConnectionFault.NO_ANSWER) {
             return new ApiReply.Ok<>(command + " has stopped Docker");
         }
-        return end.map(answer -> answer.path("StatusCode").asInt())
+        return exit.map(response -> response.path("StatusCode").asInt())
                 .then(status -> status == 0
                         ? new ApiReply.Ok<>(command + " succeeded")
                         : failure(command + " ended with status " + status));

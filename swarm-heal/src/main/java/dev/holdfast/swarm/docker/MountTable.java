@@ -10,19 +10,26 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Tells which paths of this host are on shared storage. It never accesses such storage, because a dead server would block the caller.
+ * Determines from the mount table whether a path on this host is on shared storage, such as NFS. It never
+ * accesses shared storage, because a dead server would block the caller.
  *
- * @param types the type of the file system at each mount point
+ * @param types the file system type of each mount point
  */
 record MountTable(Map<String, String> types) {
 
-    /** An idle automount shows only as autofs. The host that uses it sees its real type, and reports a local disk. */
-    private static final Pattern SHARED = Pattern.compile("nfs4?|cifs|smb3|autofs|ocfs2|gfs2|lustre|beegfs|gpfs"
+    /**
+     * The types of shared file systems. An idle automount appears only as {@code autofs} and is assumed to be
+     * shared. If it is a local disk, the host that uses it sees the real type and reports that.
+     */
+    private static final Pattern SHARED_TYPES = Pattern.compile("nfs4?|cifs|smb3|autofs|ocfs2|gfs2|lustre|beegfs|gpfs"
             + "|(fuse\\.)?(glusterfs|ceph|ceph-fuse|mfs|moosefs|lizardfs|seaweedfs|juicefs|sshfs|s3fs|rclone|gcsfuse)");
 
-    private static final int MAX_LINKS = 40;
+    private static final int MAX_SYMLINKS = 40;
 
-    /** Reads the table of process 1 too, which is the host's if the agent runs in a container with {@code pid: host}. */
+    /**
+     * Reads the mounts of this process and of process 1. The latter are the host's if the agent runs in a container
+     * with {@code pid: host}.
+     */
     static MountTable ofThisHost() {
         return parse(read("/proc/self/mounts") + read("/proc/1/mounts"));
     }
@@ -47,20 +54,23 @@ record MountTable(Map<String, String> types) {
     }
 
     static boolean isSharedType(String type) {
-        return SHARED.matcher(type).matches();
+        return SHARED_TYPES.matcher(type).matches();
     }
 
     boolean isShared(String path) {
         try {
             return path.startsWith("/")
                     && types.values().stream().anyMatch(MountTable::isSharedType)
-                    && isSharedType(typeOf(Path.of(path).normalize(), MAX_LINKS));
+                    && isSharedType(typeOf(Path.of(path).normalize(), MAX_SYMLINKS));
         } catch (IOException | InvalidPathException _) {
             return false;
         }
     }
 
-    /** The type of the root is ignored: a host that boots from NFS has that root to itself. */
+    /**
+     * Returns the type of the file system that contains the path, following symbolic links. The root file system
+     * yields an empty string, because even an NFS root belongs to one host.
+     */
     private String typeOf(Path path, int linksLeft) throws IOException {
         String type = "";
         Path prefix = Path.of("/");

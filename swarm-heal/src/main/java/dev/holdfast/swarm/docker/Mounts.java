@@ -26,12 +26,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells where mounts keep their data, as seen from this host. Data is a named volume or a writable bind mount. It is local unless it is known
- * to be on shared storage. An instance serves one listing of services or containers.
+ * Determines the {@link DataLocation} of a service or container from its mounts, so that healing does not move a
+ * task away from its data. Named volumes and writable bind mounts count as data, and data is local unless it is
+ * known to be on shared storage. An instance caches this host's volumes, so create a new one for each listing.
  */
 final class Mounts {
 
-    /** Paths that belong to the host and not to a service. Stack files often mount them without {@code :ro}. Disks are mounted in /run/media. */
+    /**
+     * Matches system paths that hold no service data, although stack files often mount them writable.
+     * {@code /run/media} and {@code /run/mount} are excluded, because disks are mounted there.
+     */
     private static final Pattern HOST_FILES = Pattern.compile(String.join(
             "|",
             ".*\\.sock(et)?",
@@ -43,15 +47,21 @@ final class Mounts {
     /** Containers share sockets through mounts at these paths, for example a reverse proxy with its Docker socket proxy. */
     private static final Pattern RUNTIME_FOLDER = Pattern.compile("/(var/)?run(?!/media|/mount|/secrets)(/.*)?");
 
-    /** Other plug-ins may keep their volumes on the host. */
+    /**
+     * Matches the volume plug-ins that are known to use shared storage. Other plug-ins may store their volumes on
+     * the host.
+     */
     private static final Pattern SHARED_PLUGIN =
             Pattern.compile("\\b(nfs|cifs|smb|efs|gluster|ceph|rbd|moosefs|lizardfs|seaweedfs|juicefs|sshfs|s3fs|rclone"
                     + "|rexray|pxd|linstor|cloudstor|hetzner|netapp|vsphere)");
 
-    private static final Pattern UNNAMED = Pattern.compile("[0-9a-f]{64}");
+    private static final Pattern ANONYMOUS_VOLUME = Pattern.compile("[0-9a-f]{64}");
     private static final Pattern NAMED_AFTER_TASK = Pattern.compile("\\.Task\\.(ID|Name)");
 
-    /** Plug-ins are not asked, because they may hang. The pattern leaves out the unnamed volumes, of which old hosts have thousands. */
+    /**
+     * The request for named volumes of the local driver. It excludes plug-ins, which may hang, and anonymous
+     * volumes, of which old hosts have thousands.
+     */
     private static final String NAMED_VOLUMES =
             "/volumes" + DockerApi.filter(Map.of("driver", List.of("local"), "name", List.of("^.{1,63}$|[^0-9a-f]")));
 
@@ -65,36 +75,40 @@ final class Mounts {
     }
 
     static Mounts ofThisHost(DockerApi api) {
-        return new Mounts(
-                MountTable.ofThisHost(),
-                () -> api.get(NAMED_VOLUMES, ListVolumesResponse.class)
-                                instanceof ApiReply.Ok<ListVolumesResponse>(var listed)
-                        ? orEmpty(listed.getVolumes())
-                        : List.of());
+        return new Mounts(MountTable.ofThisHost(), () -> listNamedVolumes(api));
     }
 
-    /** {@return where a task of the service would keep its data if it started on this host} */
+    private static List<InspectVolumeResponse> listNamedVolumes(DockerApi api) {
+        ApiReply<ListVolumesResponse> reply = api.get(NAMED_VOLUMES, ListVolumesResponse.class);
+        return reply instanceof ApiReply.Ok<ListVolumesResponse>(var listed) ? orEmpty(listed.getVolumes()) : List.of();
+    }
+
+    /** Returns where a task of the service would store its data if it started on this host. */
     DataLocation of(EngineService service) {
         boolean movable = SwarmService.isMovable(orEmpty(service.spec().getLabels()))
                 || SwarmService.isMovable(orEmpty(service.container().getLabels()));
         return movable
                 ? DataLocation.NONE
-                : combine(orEmpty(service.container().getMounts()).stream().map(this::ofSpec));
+                : combine(orEmpty(service.container().getMounts()).stream().map(this::classifyServiceMount));
     }
 
-    /** {@return where a task that runs on this host keeps its data} */
+    /** Returns where a task container that runs on this host stores its data. */
     DataLocation of(Container container) {
-        String task = orEmpty(container.getLabels()).get("com.docker.swarm.task.id");
-        return combine(orEmpty(container.getMounts()).stream()
-                .filter(mount -> !isUnnamed(mount)
-                        && !RUNTIME_FOLDER.matcher(text(mount.getDestination())).matches()
-                        && (task == null || !text(mount.getName()).contains(task)))
-                .map(mount -> text(mount.getName()).isEmpty()
-                        ? ofBind(text(mount.getSource()), Boolean.FALSE.equals(mount.getRw()))
-                        : ofVolume(
-                                text(mount.getName()),
-                                text(mount.getDriver()),
-                                Map.of("mountpoint", text(mount.getSource())))));
+        return combine(orEmpty(container.getMounts()).stream().map(mount -> classifyContainerMount(container, mount)));
+    }
+
+    private DataLocation classifyContainerMount(Container container, ContainerMount mount) {
+        String volume = text(mount.getName());
+        String taskId = orEmpty(container.getLabels()).get("com.docker.swarm.task.id");
+        boolean onlyForThisTask = isUnnamed(volume) || (taskId != null && volume.contains(taskId));
+        if (onlyForThisTask
+                || RUNTIME_FOLDER.matcher(text(mount.getDestination())).matches()) {
+            return DataLocation.NONE;
+        }
+        if (volume.isEmpty()) {
+            return classifyBind(text(mount.getSource()), Boolean.FALSE.equals(mount.getRw()));
+        }
+        return classifyVolume(volume, text(mount.getDriver()), Map.of("mountpoint", text(mount.getSource())));
     }
 
     static boolean isUnnamed(ContainerMount mount) {
@@ -102,14 +116,14 @@ final class Mounts {
     }
 
     static boolean isUnnamed(String volume) {
-        return UNNAMED.matcher(volume).matches();
+        return ANONYMOUS_VOLUME.matcher(volume).matches();
     }
 
     private static DataLocation combine(Stream<DataLocation> mounts) {
         return mounts.max(Comparator.naturalOrder()).orElse(DataLocation.NONE);
     }
 
-    private DataLocation ofSpec(Mount mount) {
+    private DataLocation classifyServiceMount(Mount mount) {
         String source = text(mount.getSource());
         if (source.isEmpty()
                 || NAMED_AFTER_TASK.matcher(source).find()
@@ -121,21 +135,22 @@ final class Mounts {
                 .orElseGet(Driver::new);
         return switch (Objects.requireNonNullElse(mount.getType(), MountType.VOLUME)) {
             case TMPFS, IMAGE, NPIPE -> DataLocation.NONE;
-            case BIND -> ofBind(source, Boolean.TRUE.equals(mount.getReadOnly()));
+            case BIND -> classifyBind(source, Boolean.TRUE.equals(mount.getReadOnly()));
             // A read-only volume counts too: unlike a missing folder, a missing volume is created empty.
-            case VOLUME -> ofVolume(source, text(driver.getName()), orEmpty(driver.getOptions()));
+            case VOLUME -> classifyVolume(source, text(driver.getName()), orEmpty(driver.getOptions()));
         };
     }
 
-    private DataLocation ofBind(String path, boolean readOnly) {
+    private DataLocation classifyBind(String path, boolean readOnly) {
         return readOnly || path.isEmpty() || HOST_FILES.matcher(path).matches()
                 ? DataLocation.NONE
                 : sharedIf(table.isShared(path));
     }
 
-    private DataLocation ofVolume(String name, String driver, Map<String, String> declared) {
+    private DataLocation classifyVolume(String name, String driver, Map<String, String> declaredOptions) {
         if (!driver.isEmpty() && !driver.equals("local")) {
-            return sharedIf(SHARED_PLUGIN.matcher(driver).find() || table.isShared(text(declared.get("mountpoint"))));
+            return sharedIf(
+                    SHARED_PLUGIN.matcher(driver).find() || table.isShared(text(declaredOptions.get("mountpoint"))));
         }
         if (volumes == null) {
             volumes = listVolumes.get();
@@ -145,18 +160,23 @@ final class Mounts {
                 .filter(volume -> name.equals(volume.getName()))
                 .map(volume -> orEmpty(volume.getOptions()))
                 .findFirst()
-                .orElse(declared);
+                .orElse(declaredOptions);
         if (text(options.get("o")).matches("(.*,)?r?bind(,.*)?")) {
-            return ofBind(text(options.get("device")), false);
+            return classifyBind(text(options.get("device")), false);
         }
         return switch (text(options.get("type"))) {
             case "tmpfs" -> DataLocation.NONE;
-            case "" -> sharedIf(volumes.stream().limit(1).anyMatch(any -> isInSharedFolder(name, any)));
+            case "" -> sharedIf(!volumes.isEmpty() && isInSharedFolder(name, volumes.getFirst()));
             case String type -> sharedIf(MountTable.isSharedType(type));
         };
     }
 
-    /** Some hosts share Docker's folder of volumes. Engines can't share a whole data root, so one on a NAS belongs to its host. */
+    /**
+     * Returns whether the volume's directory under Docker's data root is mounted from shared storage. A whole data
+     * root on a NAS does not count, because daemons cannot share one.
+     *
+     * @param anyVolume any local volume, whose mount point reveals the data root
+     */
     private boolean isInSharedFolder(String name, InspectVolumeResponse anyVolume) {
         String root = text(anyVolume.getMountpoint()).replaceFirst("/volumes/[^/]+/_data$", "");
         return table.isShared(root + "/volumes/" + name + "/_data") && !table.isShared(root);

@@ -12,83 +12,85 @@ import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.docker.EngineJson.EngineService;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Reads this engine's part of the overlay networks: its load balancers, and the engines that it gossips with. docker-java's
- * {@code Network} has neither.
+ * Reads this node's overlay load balancers and gossip peers from {@code docker network inspect}. It uses plain
+ * JSON, because docker-java's {@code Network} has neither.
  */
 final class OverlayNetworks {
+
+    /** The networks on which a service has a virtual IP. */
+    private record ServiceNetworks(String serviceId, List<String> networkIds) {}
 
     private OverlayNetworks() {}
 
     static ApiReply<List<LoadBalancer>> loadBalancers(DockerApi api, String nodeAddress) {
-        return api.list(
-                        "/services",
-                        EngineService.class,
-                        service -> Map.entry(text(service.getId()), networkIds(service)))
+        return api.list("/services", EngineService.class, OverlayNetworks::toServiceNetworks)
                 .then(services -> inspect(api, _ -> true)
-                        .then(networks -> new ApiReply.Ok<>(networks.stream()
-                                .flatMap(network -> loadBalancer(network, services, nodeAddress).stream())
-                                .toList())));
+                        .map(networks -> networks.stream()
+                                .flatMap(network -> findLoadBalancer(network, services, nodeAddress).stream())
+                                .toList()));
     }
 
-    private static List<String> networkIds(EngineService service) {
-        return orEmpty(service.endpoint().getVirtualIPs()).stream()
+    private static ServiceNetworks toServiceNetworks(EngineService service) {
+        List<String> networkIds = orEmpty(service.endpoint().getVirtualIPs()).stream()
                 .map(address -> text(address.getNetworkID()))
                 .toList();
+        return new ServiceNetworks(text(service.getId()), networkIds);
     }
 
-    /** Every node is on the ingress network. */
+    /** Returns the peer addresses of the ingress network, which includes every node. */
     static ApiReply<Set<String>> gossipPeers(DockerApi api) {
         return inspect(api, network -> network.path("Ingress").asBoolean())
-                .then(networks -> new ApiReply.Ok<>(networks.stream()
+                .map(networks -> networks.stream()
                         .flatMap(network -> network.path("Peers").findValuesAsText("IP").stream())
-                        .collect(Collectors.toSet())));
+                        .collect(Collectors.toSet()));
     }
 
-    /** The list has only the Swarm's view of each network. */
-    private static ApiReply<List<JsonNode>> inspect(DockerApi api, Predicate<JsonNode> wanted) {
-        return api.list(
-                        "/networks" + DockerApi.filter("driver", "overlay"),
-                        ObjectNode.class,
-                        network -> network.retain("Id", "Name", "Ingress"))
-                .then(listed -> {
-                    List<JsonNode> networks = new ArrayList<>();
-                    for (JsonNode each : listed.stream().filter(wanted).toList()) {
-                        if (!(api.get("/networks/" + text(each, "Id"), JsonNode.class)
-                                instanceof ApiReply.Ok<JsonNode>(JsonNode network))) {
-                            return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "network " + text(each, "Name"));
-                        }
-                        networks.add(network);
-                    }
-                    return new ApiReply.Ok<>(networks);
-                });
+    /** Inspects each matching overlay network, because the network list lacks the node-local details. */
+    private static ApiReply<List<JsonNode>> inspect(DockerApi api, Predicate<JsonNode> filter) {
+        String path = "/networks" + DockerApi.filter("driver", "overlay");
+        return api.list(path, ObjectNode.class, network -> network.retain("Id", "Name", "Ingress"))
+                .then(summaries ->
+                        inspectEach(api, summaries.stream().filter(filter).toList()));
     }
 
-    /** {@return empty if the network exists only on other nodes} */
-    private static Optional<LoadBalancer> loadBalancer(
-            JsonNode network, List<Map.Entry<String, List<String>>> services, String nodeAddress) {
+    private static ApiReply<List<JsonNode>> inspectEach(DockerApi api, List<ObjectNode> summaries) {
+        List<JsonNode> networks = new ArrayList<>();
+        for (JsonNode summary : summaries) {
+            ApiReply<JsonNode> reply = api.get("/networks/" + text(summary, "Id"), JsonNode.class);
+            if (!(reply instanceof ApiReply.Ok<JsonNode>(JsonNode network))) {
+                return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "network " + text(summary, "Name"));
+            }
+            networks.add(network);
+        }
+        return new ApiReply.Ok<>(networks);
+    }
+
+    /** Returns this node's load balancer on the network, or empty if the network exists only on other nodes. */
+    private static Optional<LoadBalancer> findLoadBalancer(
+            JsonNode network, List<ServiceNetworks> services, String nodeAddress) {
         String name = text(network, "Name");
+        // Docker lists the load balancer's sandbox among the network's containers.
         String sandbox = network.path("Ingress").asBoolean() ? name + "-sbox" : "lb-" + name;
-        return Optional.of(text(network.path("Containers").path(sandbox), "EndpointID"))
-                .filter(endpointId -> !endpointId.isEmpty())
-                .map(endpointId -> new LoadBalancer(
-                        name,
-                        endpointId,
-                        instant(text(network, "Created")),
-                        network.path("Peers")
-                                .valueStream()
-                                .filter(peer -> text(peer, "IP").equals(nodeAddress))
-                                .map(peer -> text(peer, "Name"))
-                                .collect(Collectors.toSet()),
-                        services.stream()
-                                .filter(service -> service.getValue().contains(text(network, "Id")))
-                                .map(Map.Entry::getKey)
-                                .collect(Collectors.toSet())));
+        String endpointId = text(network.path("Containers").path(sandbox), "EndpointID");
+        if (endpointId.isEmpty()) {
+            return Optional.empty();
+        }
+        Set<String> gossipNames = network.path("Peers")
+                .valueStream()
+                .filter(peer -> text(peer, "IP").equals(nodeAddress))
+                .map(peer -> text(peer, "Name"))
+                .collect(Collectors.toSet());
+        Set<String> serviceIds = services.stream()
+                .filter(service -> service.networkIds().contains(text(network, "Id")))
+                .map(ServiceNetworks::serviceId)
+                .collect(Collectors.toSet());
+        return Optional.of(
+                new LoadBalancer(name, endpointId, instant(text(network, "Created")), gossipNames, serviceIds));
     }
 }

@@ -15,24 +15,33 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the last raft index from disk, because the engine does not report it without a leader. The log has etcd's
- * format: each frame is a length (8 bytes, little-endian, padding in the highest byte) and a record. The encrypted
- * parts are not needed.
+ * Reads the index of the last entry from a manager's Raft write-ahead log. Agents compare this index to find the
+ * manager with the newest state, and Docker does not report it without a leader.
+ *
+ * <p>The log has etcd's format. Each frame consists of a little-endian 8-byte header, a protobuf record and
+ * padding. The header's low 56 bits are the record's length; if its sign bit is set, its highest byte also holds
+ * the padding's length. Only an entry's payload is encrypted, not its index.
  */
 final class RaftLog {
 
-    private static final int ENTRY_TYPE = 2;
-    /** The beginning of a record, up to an entry's index: six varints, each with a tag byte. */
-    private static final int MAX_HEADER_BYTES = 66;
+    private static final int LENGTH_BITS = 56;
+    private static final long LENGTH_MASK = (1L << LENGTH_BITS) - 1;
+    private static final int PADDING_MASK = 0x7;
+    private static final int BUFFER_BYTES = 64 << 10;
 
-    /** The last result. A file has up to 64 MB, so it is read again only after it has changed. */
-    private record Scan(Path file, FileTime modified, long last) {}
+    /** The type of the records that contain a log entry. */
+    private static final int ENTRY_TYPE = 2;
+    /** The maximum size of a record up to the entry's index: six varints, each with a tag byte. */
+    private static final int MAX_PREFIX_BYTES = 66;
+
+    /** A cached result. A file has up to 64 MB, so it is scanned again only after it has changed. */
+    private record Scan(Path file, FileTime modified, long lastIndex) {}
 
     private @Nullable Scan scan;
 
-    /** {@return raft's index of the last entry, 0 if unknown} */
-    synchronized long lastIndex(Path dataFolder) {
-        try (Stream<Path> files = Files.list(dataFolder.resolve("swarm/raft/wal-v3-encrypted"))) {
+    /** Returns the index of the last entry, or 0 if no entry is readable. Raft indexes start at 1. */
+    synchronized long lastIndex(Path dataRoot) {
+        try (Stream<Path> files = Files.list(dataRoot.resolve("swarm/raft/wal-v3-encrypted"))) {
             List<Path> newestFirst = files.filter(file -> file.toString().endsWith(".wal"))
                     .sorted(Comparator.reverseOrder())
                     .toList();
@@ -43,42 +52,43 @@ final class RaftLog {
                         || !scan.modified().equals(modified)) {
                     scan = new Scan(file, modified, lastIndexIn(file));
                 }
-                if (scan.last() > 0) {
-                    return scan.last();
+                if (scan.lastIndex() > 0) {
+                    return scan.lastIndex();
                 }
             }
         } catch (IOException | BufferUnderflowException e) {
-            // Missing, unreadable or in an unknown format.
+            // The log is missing, unreadable or in an unknown format.
             return 0;
         }
         return 0;
     }
 
     private static long lastIndexIn(Path file) throws IOException {
-        long last = 0;
-        try (DataInputStream log = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
-            // Preallocated space is zero.
-            for (long frame = readFrameLength(log); frame != 0; frame = readFrameLength(log)) {
-                long size = frame & 0xff_ffff_ffff_ffffL;
-                long padding = frame < 0 ? frame >>> 56 & 7 : 0;
-                byte[] head = log.readNBytes((int) Math.min(size, MAX_HEADER_BYTES));
-                log.skipNBytes(size - head.length + padding);
-                ByteBuffer record = ByteBuffer.wrap(head);
+        long lastIndex = 0;
+        try (DataInputStream log =
+                new DataInputStream(new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES))) {
+            // The file is preallocated with zeros, so a zero header marks the end.
+            for (long header = readFrameHeader(log); header != 0; header = readFrameHeader(log)) {
+                long size = header & LENGTH_MASK;
+                long padding = header < 0 ? (header >>> LENGTH_BITS) & PADDING_MASK : 0;
+                byte[] prefix = log.readNBytes((int) Math.min(size, MAX_PREFIX_BYTES));
+                log.skipNBytes(size - prefix.length + padding);
+                ByteBuffer record = ByteBuffer.wrap(prefix);
                 if (readVarintField(record) == ENTRY_TYPE) {
                     // Skip checksum, length, entry type and term.
                     for (int i = 0; i < 4; i++) {
                         readVarintField(record);
                     }
-                    last = readVarintField(record);
+                    lastIndex = readVarintField(record);
                 }
             }
         } catch (EOFException e) {
-            return last;
+            return lastIndex;
         }
-        return last;
+        return lastIndex;
     }
 
-    private static long readFrameLength(DataInputStream log) throws IOException {
+    private static long readFrameHeader(DataInputStream log) throws IOException {
         return Long.reverseBytes(log.readLong());
     }
 

@@ -13,70 +13,101 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks an engine that says that it leads. While its disk hangs, raft can't step down, and the engine answers from memory long after the others
- * have elected a new leader. A real leader hears the other managers each second, and the kernel knows when each connection last got data.
+ * Detects that the local Docker daemon wrongly reports itself as the Raft leader. While its disk hangs, a leader
+ * cannot step down, and Docker keeps responding from memory long after the other managers have elected a new
+ * leader. A real leader receives data from its followers every second, so the detector checks the idle times of
+ * the Raft TCP connections.
  */
 public final class StaleLeaderDetector {
     /** A working leader steps down after 10 to 20 s without a quorum. */
     private static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(15);
 
+    /** The quorum counts as active while its connections have been idle for less than this time. */
     private static final Duration MAX_FRESH_AGE = Duration.ofSeconds(3);
 
-    /** Longer than {@link #MAX_FRESH_AGE}, so that the handshake of a new connection is not enough. */
+    /**
+     * How long the quorum must stay active before a stale leader is trusted again. It exceeds
+     * {@link #MAX_FRESH_AGE}, so that a single TCP handshake is not enough.
+     */
     private static final Duration RECOVERY_TIME = Duration.ofSeconds(5);
 
     static final String STUCK =
             "the engine says that it leads, but it does not hear a quorum; it is cut off, or its disk hangs";
 
     private final IntFunction<Collection<Duration>> idleTimes;
-    private final LongSupplier nanos;
+    private final LongSupplier clock;
 
-    /** False as long as no connection was found: the engine may be in another network namespace. */
+    /**
+     * Whether any Raft connection was ever found. Until then nothing is detected, because Docker may run in another
+     * network namespace.
+     */
     private boolean connectionSeen;
 
-    private @Nullable Long heardNanos;
-    private @Nullable Long freshSince;
-    private boolean stuck;
+    private @Nullable Long lastQuorumContactNanos;
+    private @Nullable Long activeSinceNanos;
+    private boolean stale;
 
-    /** @param idleTimes given a port, how long ago each host connected on it last sent data */
-    public StaleLeaderDetector(IntFunction<Collection<Duration>> idleTimes, LongSupplier nanos) {
+    /**
+     * Creates a detector.
+     *
+     * @param idleTimes returns, for a TCP port, how long ago each host that is connected on that port last sent data
+     * @param clock the monotonic clock
+     */
+    public StaleLeaderDetector(IntFunction<Collection<Duration>> idleTimes, LongSupplier clock) {
         this.idleTimes = idleTimes;
-        this.nanos = nanos;
+        this.clock = clock;
     }
 
-    /** {@return a check that believes the engine} */
+    /** Returns a detector that never reports a stale leader. */
     static StaleLeaderDetector unchecked() {
         return new StaleLeaderDetector(_ -> List.of(), System::nanoTime);
     }
 
-    /** {@return whether this node is listed as the leader, although it does not hear a quorum} */
+    /**
+     * Updates the detector from a poll, and returns whether this node is listed as the leader although it receives
+     * no data from a quorum.
+     */
     synchronized boolean isStuck(String nodeId, List<SwarmNode> nodes) {
         List<Manager> managers =
                 nodes.stream().map(SwarmNode::manager).filter(Objects::nonNull).toList();
-        long now = nanos.getAsLong();
-        int needed = new Quorum(managers.size(), 1).missing();
-        if (needed == 0
-                || managers.stream().noneMatch(one -> one.leader() && one.id().equals(nodeId))) {
-            heardNanos = now;
-            stuck = false;
+        long now = clock.getAsLong();
+        int followersNeeded = new Quorum(managers.size(), 1).missing();
+        boolean isLeader = managers.stream()
+                .anyMatch(manager -> manager.leader() && manager.id().equals(nodeId));
+        if (followersNeeded == 0 || !isLeader) {
+            lastQuorumContactNanos = now;
+            stale = false;
             return false;
         }
-        List<Duration> ages = managers.stream()
-                .map(one -> one.endpoint() == null
-                        ? Endpoint.SWARM_PORT
-                        : one.endpoint().port())
+        List<Duration> followerIdleTimes = managers.stream()
+                .map(StaleLeaderDetector::raftPort)
                 .distinct()
                 .flatMap(port -> idleTimes.apply(port).stream())
                 .sorted()
                 .toList();
-        connectionSeen |= !ages.isEmpty();
-        Duration age = ages.size() < needed ? QUORUM_TIMEOUT : ages.get(needed - 1);
-        long heard = now - age.toNanos();
-        heardNanos = heardNanos == null || heard - heardNanos > 0 ? heard : heardNanos;
-        freshSince = age.compareTo(MAX_FRESH_AGE) < 0 ? Objects.requireNonNullElse(freshSince, now) : null;
-        stuck = stuck
-                ? freshSince == null || now - freshSince < RECOVERY_TIME.toNanos()
-                : connectionSeen && now - heardNanos >= QUORUM_TIMEOUT.toNanos();
-        return stuck;
+        connectionSeen |= !followerIdleTimes.isEmpty();
+        // The quorum is only as active as the most idle of the followers that it needs.
+        Duration quorumIdleTime = followerIdleTimes.size() < followersNeeded
+                ? QUORUM_TIMEOUT
+                : followerIdleTimes.get(followersNeeded - 1);
+        long contactNanos = now - quorumIdleTime.toNanos();
+        if (lastQuorumContactNanos == null || contactNanos - lastQuorumContactNanos > 0) {
+            lastQuorumContactNanos = contactNanos;
+        }
+        activeSinceNanos =
+                quorumIdleTime.compareTo(MAX_FRESH_AGE) < 0 ? Objects.requireNonNullElse(activeSinceNanos, now) : null;
+        if (stale) {
+            boolean recovered = activeSinceNanos != null && now - activeSinceNanos >= RECOVERY_TIME.toNanos();
+            stale = !recovered;
+        } else {
+            stale = connectionSeen && now - lastQuorumContactNanos >= QUORUM_TIMEOUT.toNanos();
+        }
+        return stale;
+    }
+
+    private static int raftPort(Manager manager) {
+        return manager.endpoint() == null
+                ? Endpoint.SWARM_PORT
+                : manager.endpoint().port();
     }
 }

@@ -13,6 +13,7 @@ import com.github.dockerjava.api.model.NetworkSettings;
 import com.github.dockerjava.api.model.RestartPolicy;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -22,15 +23,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The containers that belong to no service. They outlive a force or a rejoin of their node, but the engine does not
- * announce them again on an overlay network. Then their names are not found, and other hosts don't reach them.
+ * Inspects and checks the containers that belong to no service. They keep running when their node forces a new
+ * cluster or rejoins, but Docker does not announce them on their overlay networks again. Such a container has
+ * <em>dropped off</em> the network: its name does not resolve, and other hosts cannot reach it.
  */
 final class StandaloneContainers {
-    /** The Swarm's ids have this length. Those of local networks have 64 characters. */
+    /** The length of a Swarm network's id. The ids of local networks have 64 characters. */
     private static final int SWARM_ID_LENGTH = 25;
 
     private static final String NEWEST_STOPPED =
@@ -38,40 +39,44 @@ final class StandaloneContainers {
 
     private StandaloneContainers() {}
 
-    /** Inspects those that run, and those that have stopped as far as the engine can tell: old hosts have thousands, and damaged ones. */
-    static <T> ApiReply<List<T>> inspect(DockerApi api, Function<InspectContainerResponse, T> read) {
+    /**
+     * Inspects and converts all running containers and the newest stopped ones. Stopped containers are best effort,
+     * because old hosts have thousands, and some are corrupt.
+     */
+    static <T> ApiReply<List<T>> inspect(DockerApi api, Function<InspectContainerResponse, T> convert) {
         return list(api, "/containers/json").map(Map::keySet).then(running -> {
-            List<T> all = new ArrayList<>();
+            List<T> containers = new ArrayList<>();
             Set<String> ids = new LinkedHashSet<>(running);
             if (list(api, NEWEST_STOPPED).map(Map::keySet) instanceof ApiReply.Ok<Set<String>>(Set<String> stopped)) {
                 ids.addAll(stopped);
             }
             for (String id : ids) {
                 ApiReply<T> reply = api.get("/containers/" + id + "/json", InspectContainerResponse.class)
-                        .map(read);
-                if (reply instanceof ApiReply.Ok<T>(T container)) {
-                    all.add(container);
-                } else if (!(reply instanceof ApiReply.Refused<T>(int status, String _)
-                        && (status == 404 || !running.contains(id)))) {
-                    return reply.then(_ -> new ApiReply.NotAsked<>());
+                        .map(convert);
+                switch (reply) {
+                    case ApiReply.Ok<T>(T container) -> containers.add(container);
+                    case ApiReply.Refused<T>(int status, String _)
+                    when status == HttpURLConnection.HTTP_NOT_FOUND || !running.contains(id) -> {
+                        // Skip a container that was just removed, or that is stopped and corrupt.
+                    }
+                    default -> {
+                        return reply.map(List::of);
+                    }
                 }
             }
-            return new ApiReply.Ok<>(List.copyOf(all));
+            return new ApiReply.Ok<>(List.copyOf(containers));
         });
     }
 
-    /** {@return the ids of each one's Swarm networks, by its own id} */
+    /** Lists standalone containers, as a map from the container id to the ids of its Swarm networks. */
     private static ApiReply<Map<String, List<String>>> list(DockerApi api, String path) {
-        return api.list(
-                        path,
-                        Container.class,
-                        container -> Optional.of(Map.entry(text(container.getId()), networkIds(container)))
-                                .filter(_ ->
-                                        !orEmpty(container.getLabels()).containsKey("com.docker.swarm.service.id")))
-                .map(all -> all.stream()
-                        .flatMap(Optional::stream)
-                        .collect(Collectors.toMap(
-                                Map.Entry::getKey, Map.Entry::getValue, (first, _) -> first, LinkedHashMap::new)));
+        Map<String, List<String>> networksByContainer = new LinkedHashMap<>();
+        ApiReply<?> reply = api.forEach(path, Container.class, container -> {
+            if (!orEmpty(container.getLabels()).containsKey("com.docker.swarm.service.id")) {
+                networksByContainer.putIfAbsent(text(container.getId()), networkIds(container));
+            }
+        });
+        return reply.map(_ -> networksByContainer);
     }
 
     private static List<String> networkIds(Container container) {
@@ -86,13 +91,16 @@ final class StandaloneContainers {
     }
 
     private static Stream<Map.Entry<String, ContainerNetwork>> swarmNetworks(
-            Optional<Map<String, ContainerNetwork>> all) {
-        return all.orElse(Map.of()).entrySet().stream()
+            Optional<Map<String, ContainerNetwork>> networks) {
+        return networks.orElse(Map.of()).entrySet().stream()
                 .filter(network -> network.getValue() != null
                         && text(network.getValue().getNetworkID()).length() == SWARM_ID_LENGTH);
     }
 
-    /** Only {@code unless-stopped} remembers a stop by hand (moby, {@code ShouldRestart}). */
+    /**
+     * Returns whether a restart of the daemon would start this container even after {@code docker stop}. Only the
+     * policy {@code unless-stopped} remembers a manual stop (see {@code ShouldRestart} in moby).
+     */
     static boolean startsWithDaemon(InspectContainerResponse container) {
         RestartPolicy policy = Optional.ofNullable(container.getHostConfig())
                 .map(HostConfig::getRestartPolicy)
@@ -110,41 +118,45 @@ final class StandaloneContainers {
         return Objects.requireNonNullElse(container.getState(), container.new ContainerState());
     }
 
-    /** {@return a failed check for each container that has dropped off a network} */
+    /** Returns a failed check for each running container that has dropped off an overlay network. */
     static List<CheckResult> check(DockerApi api) {
         if (!(list(api, "/containers/json") instanceof ApiReply.Ok<Map<String, List<String>>>(var networks))) {
             return List.of(CheckResult.notChecked(
                     CheckResult.Kind.CONTAINER, "containers outside of services, because the engine did not answer"));
         }
-        List<CheckResult> checks = new ArrayList<>();
-        networks.values().stream()
+        return networks.values().stream()
                 .flatMap(List::stream)
                 .distinct()
-                .forEach(id -> checks.addAll(
-                        api.get("/networks/" + id + "?verbose=true", JsonNode.class)
-                                                .map(network -> droppedOff(network, networks.keySet()))
-                                        instanceof ApiReply.Ok<List<CheckResult>>(List<CheckResult> dropped)
-                                ? dropped
-                                : List.of(CheckResult.notChecked(
-                                        CheckResult.Kind.CONTAINER,
-                                        "containers outside of services on network " + id))));
-        return List.copyOf(checks);
+                .flatMap(networkId -> checkNetwork(api, networkId, networks.keySet()).stream())
+                .toList();
     }
 
-    /** {@code Containers} has the endpoints on this host, and {@code Services} those that all hosts know. */
+    private static List<CheckResult> checkNetwork(DockerApi api, String networkId, Set<String> containerIds) {
+        ApiReply<JsonNode> reply = api.get("/networks/" + networkId + "?verbose=true", JsonNode.class);
+        if (reply instanceof ApiReply.Ok<JsonNode>(JsonNode network)) {
+            return droppedOff(network, containerIds);
+        }
+        return List.of(CheckResult.notChecked(
+                CheckResult.Kind.CONTAINER, "containers outside of services on network " + networkId));
+    }
+
+    /**
+     * Returns a failed check for each of the containers whose endpoint exists locally (under {@code Containers}) but
+     * is not announced to the cluster (under {@code Services}).
+     */
     static List<CheckResult> droppedOff(JsonNode network, Set<String> containerIds) {
         List<String> announced = network.path("Services").findValuesAsText("EndpointID");
         return network.path("Containers")
                 .propertyStream()
-                .filter(each -> text(network, "Driver").equals("overlay")
-                        && containerIds.contains(each.getKey())
-                        && !announced.contains(text(each.getValue(), "EndpointID")))
-                .map(each -> CheckResult.ofService(
+                .filter(endpoint -> text(network, "Driver").equals("overlay")
+                        && containerIds.contains(endpoint.getKey())
+                        && !announced.contains(text(endpoint.getValue(), "EndpointID")))
+                .map(endpoint -> CheckResult.ofService(
                         CheckResult.Kind.CONTAINER,
-                        text(each.getValue(), "Name"),
+                        text(endpoint.getValue(), "Name"),
                         false,
                         "container %1$s has dropped off network %2$s; docker restart %1$s brings it back"
-                                .formatted(text(each.getValue(), "Name"), text(network, "Name"))))
+                                .formatted(text(endpoint.getValue(), "Name"), text(network, "Name"))))
                 .toList();
     }
 }

@@ -5,11 +5,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A task's error may quote a command line, or mount options with a password, and any worker can make one up. The status is
- * public, so only well-known phrases enter the agent.
+ * Reduces a task's error message to well-known phrases. The original may quote a command line or mount options
+ * with a password, and any worker can forge it, so it must not reach the unauthenticated status page.
  */
 final class TaskErrors {
-    private static final Pattern KNOWN = Pattern.compile(String.join(
+    private static final Pattern KNOWN_PHRASES = Pattern.compile(String.join(
             "|",
             "non-zero exit \\(\\d{1,3}\\)",
             "unhealthy container",
@@ -35,12 +35,16 @@ final class TaskErrors {
 
     private TaskErrors() {}
 
-    /** {@return the kind of the error, and how to see all of it; empty if there is none} */
+    /**
+     * Returns the known phrases in the error, followed by the command that shows the full message. The result is
+     * empty if there is no error.
+     */
     static String summary(String error) {
         if (error.isEmpty()) {
             return "";
         }
-        return KNOWN.matcher(error)
+        return KNOWN_PHRASES
+                        .matcher(error)
                         .results()
                         .limit(MAX_PHRASES)
                         .map(phrase -> phrase.group() + ", ")

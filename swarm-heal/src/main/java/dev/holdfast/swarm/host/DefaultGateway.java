@@ -12,64 +12,91 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Reads the default route from the text tables the kernel shows in {@code /proc/net}. */
+/**
+ * Reads this host's default route from the kernel's routing tables in {@code /proc/net}. Healing probes the
+ * default gateway to check that this host is still connected.
+ */
 public final class DefaultGateway {
 
     private static final int RTF_UP = 0x1;
     private static final int RTF_GATEWAY = 0x2;
     private static final int RTF_REJECT = 0x200;
 
+    // The columns of /proc/net/route.
+    private static final int V4_INTERFACE = 0;
+    private static final int V4_DESTINATION = 1;
+    private static final int V4_GATEWAY = 2;
+    private static final int V4_FLAGS = 3;
+    private static final int V4_METRIC = 6;
+    private static final int V4_MASK = 7;
+
+    // The columns of /proc/net/ipv6_route.
+    private static final int V6_DESTINATION = 0;
+    private static final int V6_PREFIX_LENGTH = 1;
+    private static final int V6_GATEWAY = 4;
+    private static final int V6_METRIC = 5;
+    private static final int V6_FLAGS = 8;
+    private static final int V6_INTERFACE = 9;
+
     private DefaultGateway() {}
 
-    /** This host's default route as it is now, over IPv4 if there is one. */
+    /** Returns the current IPv4 default route, or else the IPv6 one. */
     public static Optional<DefaultRoute> defaultRoute() {
         return ipv4Default(ProcNet.read("route")).or(() -> ipv6Default(ProcNet.read("ipv6_route")));
     }
 
-    /** The default route of that address's family. A router of the other family proves nothing about it. */
-    public static Optional<DefaultRoute> defaultRouteFor(InetAddress own) {
-        return own instanceof Inet6Address
+    /** Returns the default route for the IP version of the given address. */
+    public static Optional<DefaultRoute> defaultRouteFor(InetAddress address) {
+        return address instanceof Inet6Address
                 ? ipv6Default(ProcNet.read("ipv6_route"))
                 : ipv4Default(ProcNet.read("route"));
     }
 
-    /** {@return the next hops of all IPv4 routes} */
+    /** Returns the next hops of all IPv4 routes. */
     public static List<InetAddress> ipv4Routers() {
         return ipv4Routes(ProcNet.read("route"))
-                .flatMap(f -> ipv4Route(f).stream())
+                .flatMap(row -> ipv4Route(row).stream())
                 .map(DefaultRoute::gateway)
                 .distinct()
                 .toList();
     }
 
-    /** {@return the IPv4 default route with the lowest metric} */
+    /** Returns the IPv4 default route with the lowest metric. */
     static Optional<DefaultRoute> ipv4Default(String table) {
         return ipv4Routes(table)
-                .filter(f -> f[1].equals("00000000") && f[7].equals("00000000"))
-                .min(Comparator.comparingLong(f -> Long.parseLong(f[6])))
+                .filter(row -> row[V4_DESTINATION].equals("00000000") && row[V4_MASK].equals("00000000"))
+                .min(Comparator.comparingLong(row -> Long.parseLong(row[V4_METRIC])))
                 .flatMap(DefaultGateway::ipv4Route);
     }
 
-    /** Columns: interface, destination, gateway, flags, references, use, metric, mask. */
+    /** Returns the rows of the usable IPv4 routes that have a gateway. */
     private static Stream<String[]> ipv4Routes(String table) {
-        return ProcNet.rows(table, 8).filter(f -> f[2].matches("\\p{XDigit}{8}") && isGateway(f[3]));
+        return ProcNet.rows(table, V4_MASK + 1)
+                .filter(row -> row[V4_GATEWAY].matches("\\p{XDigit}{8}") && isGateway(row[V4_FLAGS]));
     }
 
-    /** The address is a 32-bit hexadecimal number in the machine's byte order. */
+    /** Parses a row, whose gateway is a 32-bit hexadecimal number in the machine's byte order. */
     private static Optional<DefaultRoute> ipv4Route(String[] row) {
         ByteBuffer gateway = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.nativeOrder());
-        return route(row[0], gateway.putInt(HexFormat.fromHexDigits(row[2])).array());
+        gateway.putInt(HexFormat.fromHexDigits(row[V4_GATEWAY]));
+        return route(row[V4_INTERFACE], gateway.array());
     }
 
-    /** {@return the IPv6 default route with the lowest metric} A link-local gateway has the route's interface as its scope. */
+    /**
+     * Returns the IPv6 default route with the lowest metric. A link-local gateway is scoped to the route's
+     * interface.
+     */
     static Optional<DefaultRoute> ipv6Default(String table) {
-        return ProcNet.rows(table, 10)
-                .filter(f -> f[0].matches("0{32}") && f[1].equals("00") && isGateway(f[8]))
-                .min(Comparator.comparingLong(f -> HexFormat.fromHexDigitsToLong(f[5])))
-                .flatMap(f -> route(f[9], HexFormat.of().parseHex(f[4])));
+        return ProcNet.rows(table, V6_INTERFACE + 1)
+                .filter(row -> row[V6_DESTINATION].matches("0{32}") && row[V6_PREFIX_LENGTH].equals("00"))
+                .filter(row -> isGateway(row[V6_FLAGS]))
+                .min(Comparator.comparingLong(row -> HexFormat.fromHexDigitsToLong(row[V6_METRIC])))
+                .flatMap(row -> route(row[V6_INTERFACE], HexFormat.of().parseHex(row[V6_GATEWAY])));
     }
 
-    /** {@return the route via a gateway in network byte order; empty if that is invalid} */
+    /**
+     * Creates a route from a gateway address in network byte order. The result is empty if the gateway is unusable.
+     */
     private static Optional<DefaultRoute> route(String interfaceName, byte[] gateway) {
         try {
             InetAddress address = InetAddress.getByAddress(gateway);

@@ -7,7 +7,10 @@ import java.util.List;
 /** Starts processes that must outlive the agent. */
 public final class Detached {
 
-    /** systemd kills what a service leaves behind in its cgroup. */
+    /**
+     * A shell script that moves itself into a new cgroup and then runs its arguments. Otherwise systemd would kill
+     * the process together with the agent's service.
+     */
     private static final String LEAVE_CGROUP = """
             if [ -n "$INVOCATION_ID" ]; then
               for tree in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
@@ -19,10 +22,13 @@ public final class Detached {
 
     private Detached() {}
 
-    /** {@return a builder for the command} It gets its own session, so signals to the agent's do not reach it. */
+    /**
+     * Returns a builder that runs the command in a new session, so that signals to the agent's process group do not
+     * reach it.
+     */
     public static ProcessBuilder process(List<String> command) {
-        List<String> words = new ArrayList<>(List.of("setsid", "sh", "-c", LEAVE_CGROUP, "sh"));
-        words.addAll(command);
-        return new ProcessBuilder(words).directory(new File("/"));
+        List<String> arguments = new ArrayList<>(List.of("setsid", "sh", "-c", LEAVE_CGROUP, "sh"));
+        arguments.addAll(command);
+        return new ProcessBuilder(arguments).directory(new File("/"));
     }
 }

@@ -5,20 +5,23 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.function.BooleanSupplier;
 
-/** Time for the healer: monotonic for every decision, the wall clock only for what people read and what outlives the process. */
+/**
+ * The healer's source of time, which tests and the simulation replace. Decisions use the monotonic clock. The
+ * wall clock is only for display and for timestamps that must survive a restart.
+ */
 public interface HealClock {
 
-    /** {@return nanoseconds on a monotonic clock with an arbitrary origin; {@link System#nanoTime()} in production} */
+    /** Returns the monotonic time in nanoseconds, with an arbitrary origin. */
     default long nanos() {
         return System.nanoTime();
     }
 
-    /** {@return the wall clock} */
+    /** Returns the wall-clock time. */
     default Instant now() {
         return Instant.now();
     }
 
-    /** {@return the time on both clocks} */
+    /** Returns the current time on both clocks. */
     default Moment moment() {
         return new Moment(nanos(), now());
     }
@@ -27,7 +30,7 @@ public interface HealClock {
         Thread.sleep(Duration.ofNanos(nanos));
     }
 
-    /** Waits a second; {@return false if the thread was interrupted} */
+    /** Sleeps for one second. Returns false if the thread was interrupted. */
     default boolean pause() {
         try {
             sleep(Duration.ofSeconds(1).toNanos());
@@ -38,9 +41,9 @@ public interface HealClock {
         }
     }
 
-    /** {@return whether the condition becomes true in time} Checks at once, then every second. */
-    default boolean await(BooleanSupplier condition, Duration within) {
-        long deadline = nanos() + within.toNanos();
+    /** Polls the condition at once and then every second, and returns whether it became true before the timeout. */
+    default boolean await(BooleanSupplier condition, Duration timeout) {
+        long deadline = nanos() + timeout.toNanos();
         while (!condition.getAsBoolean()) {
             if (deadline - nanos() <= 0 || !pause()) {
                 return false;
@@ -49,7 +52,7 @@ public interface HealClock {
         return true;
     }
 
-    /** {@return the real clock} */
+    /** Returns the system's clock. */
     static HealClock system() {
         return new HealClock() {};
     }

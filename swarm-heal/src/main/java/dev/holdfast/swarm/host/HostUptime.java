@@ -6,14 +6,20 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Duration;
 
-/** How long ago this host booted. */
+/**
+ * Supplies this host's uptime. After a boot, healing waits longer for the other managers
+ * ({@code swarm.heal.boot-grace}), because they may be booting too.
+ */
 @FunctionalInterface
 public interface HostUptime {
 
-    /** {@return the time since the boot, suspended time included; zero if unreadable, so that the boot grace applies} */
+    /**
+     * Returns the time since the boot, including time in suspend. An unreadable uptime counts as zero, so that
+     * healing waits.
+     */
     Duration sinceBoot();
 
-    /** {@return the uptime from {@code /proc/uptime}} */
+    /** Returns an implementation that reads {@code /proc/uptime}. */
     static HostUptime ofThisHost() {
         return () -> {
             try {

@@ -10,39 +10,47 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The addresses on this host's interfaces. */
+/**
+ * The IP addresses and routes of this host. Healing uses them to validate the address that a node advertises,
+ * and to notice when that address has changed. The default methods assume no routing information, so that a test
+ * can supply a lambda.
+ */
 @FunctionalInterface
 public interface LocalAddresses {
 
-    /** {@return the addresses as they are now; empty if they cannot be read} */
+    /** Returns the current addresses of all interfaces, or an empty set if they cannot be read. */
     Set<InetAddress> current();
 
-    /** The source of outgoing packets. */
+    /** The interface and the source address that the kernel chooses for outgoing packets. */
     record Source(String interfaceName, InetAddress address) {}
 
-    /** {@return the source for packets to that host; null without a route} Sends nothing. */
-    default @Nullable Source sourceFor(InetAddress other) {
+    /** Returns the source for packets to the target, or empty if there is no route. No packet is sent. */
+    default @Nullable Source sourceFor(InetAddress target) {
         return null;
     }
 
     /**
-     * {@return whether this host has no route to the other one, or one over another interface than that of {@code own}} False if
-     * no interface has that address.
+     * Returns whether the target is unroutable, or is routed over another interface than the one with the address
+     * {@code own}. Returns false if no interface has that address.
      */
-    default boolean lacksRouteVia(InetAddress other, InetAddress own) {
+    default boolean lacksRouteVia(InetAddress target, InetAddress own) {
         return false;
     }
 
     /**
-     * {@return the source that replaces a lost address, or null} An address does not count as lost if there is no route
-     * yet, or if it looks like a NAT address, as in most clouds.
+     * Returns the source that has replaced a former address of this host, for example after a new DHCP lease. The
+     * result is empty if the host still has the address or has no route yet. It is also empty if only one of the two
+     * addresses is private, which suggests NAT, as in most clouds.
      */
     default @Nullable Source replacementFor(InetAddress lost) {
         Source source = current().contains(lost) ? null : sourceFor(lost);
         return source == null || source.address().isSiteLocalAddress() != lost.isSiteLocalAddress() ? null : source;
     }
 
-    /** The same, but never a virtual address. The kernel prefers one if it was there before the new address. */
+    /**
+     * Like {@link #replacementFor(InetAddress)}, but never returns a virtual address. The kernel prefers a virtual
+     * address that is older than the host's new address.
+     */
     default @Nullable Source replacementFor(InetAddress lost, Set<InetAddress> vips) {
         Source source = replacementFor(lost);
         return source == null || !vips.contains(source.address())
@@ -55,7 +63,7 @@ public interface LocalAddresses {
                         .orElse(null);
     }
 
-    /** {@return the kernel's view} */
+    /** Returns an implementation that queries the kernel. */
     static LocalAddresses ofThisHost() {
         return new LocalAddresses() {
             @Override
@@ -71,10 +79,10 @@ public interface LocalAddresses {
             }
 
             @Override
-            public boolean lacksRouteVia(InetAddress other, InetAddress own) {
+            public boolean lacksRouteVia(InetAddress target, InetAddress own) {
                 try {
                     NetworkInterface ownInterface = NetworkInterface.getByInetAddress(own);
-                    Source outgoing = sourceFor(other);
+                    Source outgoing = sourceFor(target);
                     return ownInterface != null
                             && (outgoing == null || !outgoing.interfaceName().equals(ownInterface.getName()));
                 } catch (SocketException e) {
@@ -83,10 +91,10 @@ public interface LocalAddresses {
             }
 
             @Override
-            public @Nullable Source sourceFor(InetAddress other) {
+            public @Nullable Source sourceFor(InetAddress target) {
                 // Connecting a UDP socket sends nothing. Port 9 is discard.
                 try (DatagramSocket socket = new DatagramSocket()) {
-                    socket.connect(other, 9);
+                    socket.connect(target, 9);
                     NetworkInterface outgoing = NetworkInterface.getByInetAddress(socket.getLocalAddress());
                     return outgoing == null ? null : new Source(outgoing.getName(), socket.getLocalAddress());
                 } catch (IOException | RuntimeException e) {

@@ -16,7 +16,7 @@ public final class ProcNet {
 
     private ProcNet() {}
 
-    /** {@return the tables, one after the other; a missing one is empty} */
+    /** Returns the concatenated text of the tables, skipping those that do not exist. */
     public static String read(String... tables) {
         StringBuilder text = new StringBuilder();
         for (String table : tables) {
@@ -29,17 +29,20 @@ public final class ProcNet {
         return text.toString();
     }
 
-    /** {@return the columns of each line that has at least that many} */
-    public static Stream<String[]> rows(String table, int columns) {
-        return table.lines().map(ProcNet::columns).filter(row -> row.length >= columns);
+    /** Splits a table into rows of columns, skipping rows that are too short. */
+    public static Stream<String[]> rows(String table, int minColumns) {
+        return table.lines().map(ProcNet::columns).filter(row -> row.length >= minColumns);
     }
 
-    /** {@return whether the kernel has that table} */
+    /** Returns whether the kernel provides the table. */
     public static boolean exists(String table) {
         return Files.exists(Path.of("/proc/net", table));
     }
 
-    /** {@return whether the columns of any TCP socket match} Reads line by line: the table of a busy host does not fit in the heap. */
+    /**
+     * Returns whether the row of any TCP socket matches. The tables are streamed, because on a busy host they do not
+     * fit in the heap.
+     */
     public static boolean anySocket(Predicate<String[]> matches) {
         for (String table : List.of("tcp", "tcp6")) {
             try (Stream<String> lines = Files.lines(Path.of("/proc/net", table))) {
@@ -53,7 +56,7 @@ public final class ProcNet {
         return false;
     }
 
-    /** {@return how the address of a socket with that port ends} */
+    /** Formats a port as it appears at the end of a socket address in these tables. */
     public static String portSuffix(int port) {
         return ":%04X".formatted(port);
     }
@@ -62,11 +65,16 @@ public final class ProcNet {
         return BLANKS.split(line.strip(), -1);
     }
 
-    /** {@return the counters of received ICMP "destination unreachable" messages, of both families} */
+    /**
+     * Returns the IPv4 and IPv6 counters of received ICMP "destination unreachable" messages, as an opaque string to
+     * compare with a later reading.
+     */
     public static String unreachablesReceived() {
         List<String> fields = List.of(read("snmp", "snmp6").split("\\s+", -1));
         // IPv4 has a line of names and a line of values; IPv6 has pairs.
-        int ipv4 = fields.indexOf("InDestUnreachs") + fields.lastIndexOf("Icmp:") - fields.indexOf("Icmp:");
-        return fields.get(Math.max(0, ipv4)) + " " + fields.get(fields.indexOf("Icmp6InDestUnreachs") + 1);
+        int namesToValues = fields.lastIndexOf("Icmp:") - fields.indexOf("Icmp:");
+        int ipv4Index = fields.indexOf("InDestUnreachs") + namesToValues;
+        int ipv6Index = fields.indexOf("Icmp6InDestUnreachs") + 1;
+        return fields.get(Math.max(0, ipv4Index)) + " " + fields.get(ipv6Index);
     }
 }

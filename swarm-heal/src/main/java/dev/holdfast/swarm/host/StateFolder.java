@@ -40,17 +40,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the agent's persistent state in small files. Writes are on disk when a method returns; after a crash, a replaced file has either its old or
- * its new content.
+ * Stores the agent's persistent state in small files. Writes are durable when a method returns, and after a
+ * crash a replaced file has either its old or its new content. A preallocated reserve file lets essential writes
+ * succeed on a full disk.
  */
 public interface StateFolder {
 
     Logger LOG = LoggerFactory.getLogger(StateFolder.class);
 
-    /** Files that could not be written the last time. */
+    /** The paths whose last {@link #trySave} failed, so that a repeated failure is logged only once. */
     Set<String> FAILING = ConcurrentHashMap.newKeySet();
 
-    /** Strict: a missing field makes a file invalid. */
+    /** The mapper for state files. It ignores unknown fields, but rejects a file with a missing field. */
     JsonMapper JSON = JsonMapper.builder()
             .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
             .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
@@ -68,16 +69,16 @@ public interface StateFolder {
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build();
 
-    /** {@return the content, or null if there is no such file} */
+    /** Returns the file's content, or empty if the file does not exist. */
     byte @Nullable [] read(String name) throws IOException;
 
     /** Replaces or creates a file. */
     void replace(String name, byte[] content) throws IOException;
 
-    /** Appends a line, on a line of its own even if the last one is torn. */
+    /** Appends a line. If a crash left the last line incomplete, that line is terminated first. */
     void append(String name, String line) throws IOException;
 
-    /** {@return the file size in bytes; 0 if there is no such file} */
+    /** Returns the file's size in bytes, or 0 if the file does not exist. */
     long size(String name) throws IOException;
 
     /** Renames a file over another. */
@@ -86,42 +87,42 @@ public interface StateFolder {
     /** Removes a file, if there is one. */
     void delete(String name) throws IOException;
 
-    /** Something that writes. */
+    /** A write operation that may be retried. */
     interface Write {
         void run() throws IOException;
     }
 
     /**
-     * Sets space aside for {@link #withReserve}.
+     * Allocates the disk space for {@link #withReserve}, and checks that the named file is writable.
      *
-     * @return false if the disk is full, and only that space is left
-     * @throws IOException if that file could not be written even so
+     * @return false if the disk is full apart from the reserve
+     * @throws IOException if the file could not be written even with the reserve
      */
     default boolean reserve(String name) throws IOException {
         return true;
     }
 
-    /** Writes about so many bytes, also on a full disk. */
+    /** Runs a write. If it fails, releases about {@code bytes} of the reserve and retries once. */
     default void withReserve(int bytes, Write write) throws IOException {
         write.run();
     }
 
-    /** {@return why a file can't be used, for people} */
+    /** Describes an I/O error for operators. */
     static String explain(IOException e) {
         return e instanceof AccessDeniedException
                 ? "permission denied"
                 : Objects.toString(e.getMessage(), e.toString());
     }
 
-    /** {@return the file's location, for messages} */
+    /** Returns the file's location, for messages. */
     default String pathOf(String name) {
         return name;
     }
 
     /**
-     * {@return a record that {@link #save} wrote, or null if there is no such file}
+     * Reads a record that {@link #save} wrote. The result is empty if the file does not exist.
      *
-     * @throws IOException if it cannot be read or is invalid
+     * @throws IOException if the file is unreadable or invalid
      */
     default <T> @Nullable T load(String name, Class<T> type) throws IOException {
         byte[] content = read(name);
@@ -141,7 +142,7 @@ public interface StateFolder {
         replace(name, withChecksum(JSON.writeValueAsString(content)));
     }
 
-    /** Like {@link #load}, but logs a failure and returns null. For state that can be rebuilt. */
+    /** Like {@link #load}, but logs a failure and returns empty. Use this for state that can be rebuilt. */
     default <T> @Nullable T loadOrNull(String name, Class<T> type) {
         try {
             return load(name, type);
@@ -152,8 +153,8 @@ public interface StateFolder {
     }
 
     /**
-     * Like {@link #save}, for state that can be rebuilt; {@return whether that worked} A failure is logged once, until
-     * it works again.
+     * Like {@link #save}, but returns false on failure. Use this for state that can be rebuilt. Only the first of
+     * consecutive failures is logged.
      */
     default boolean trySave(String name, Object content) {
         try {
@@ -168,23 +169,23 @@ public interface StateFolder {
         }
     }
 
-    /** {@return a line of text, and its {@link #checksum} on the next} */
+    /** Encodes the line, followed by a second line with its {@link #checksum}. */
     private static byte[] withChecksum(String line) {
         return (line + "\n" + checksum(line) + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
-    /** {@return the first line, after verifying its checksum} */
+    /** Verifies the checksum and returns the first line. */
     private String verifiedLine(String name, byte[] content) throws IOException {
-        String all = new String(content, StandardCharsets.UTF_8);
-        int end = all.indexOf('\n');
-        String line = end < 0 ? all : all.substring(0, end);
+        String text = new String(content, StandardCharsets.UTF_8);
+        int end = text.indexOf('\n');
+        String line = end < 0 ? text : text.substring(0, end);
         if (!Arrays.equals(content, withChecksum(line))) {
             throw new IOException(pathOf(name) + " is damaged: the checksum is wrong");
         }
         return line;
     }
 
-    /** {@return the SHA-256 of a text, in hexadecimal} */
+    /** Returns the SHA-256 hash of the text, in hexadecimal. */
     static String checksum(String text) {
         try {
             return HexFormat.of()
@@ -194,19 +195,22 @@ public interface StateFolder {
         }
     }
 
-    /** {@return the files of a directory, which is made when something is written} */
+    /** Returns a store in the directory, which is created at the first write. */
     static StateFolder in(Path directory) {
         return new OnDisk(directory);
     }
 
+    /** The implementation on a real file system. */
     record OnDisk(Path directory) implements StateFolder {
 
-        /** Several times the size of the largest file, the journal. A huge file must not exhaust memory at startup. */
+        /**
+         * The read limit, which stops a huge file from exhausting memory. The largest file, the journal, is far smaller.
+         */
         private static final int MAX_BYTES = 4 << 20;
 
-        private static final String RESERVE = "reserve";
+        private static final String RESERVE_FILE = "reserve";
 
-        /** Enough for the calls of several heals. */
+        /** The size of the reserve, which is enough for the journal entries of several repairs. */
         private static final int RESERVE_BYTES = 512 << 10;
 
         private static final int BLOCK_BYTES = 4 << 10;
@@ -217,18 +221,18 @@ public interface StateFolder {
             if (!Files.isWritable(directory) || !Files.isWritable(privateFile(name))) {
                 throw new IOException("the folder or the file is read-only");
             }
-            long missing = RESERVE_BYTES - size(RESERVE);
+            long missing = RESERVE_BYTES - size(RESERVE_FILE);
             if (directory.toFile().getFreeSpace() < Math.max(missing, 0) + 4 * BLOCK_BYTES) {
-                if (size(RESERVE) < 4 * BLOCK_BYTES) {
+                if (size(RESERVE_FILE) < 4 * BLOCK_BYTES) {
                     throw new IOException("the disk is full");
                 }
                 return false;
             }
             if (missing > 0) {
-                // Random, because a file system may compress.
+                // The filler is random, so that a compressing file system really allocates the space.
                 byte[] filler = new byte[(int) missing];
                 ThreadLocalRandom.current().nextBytes(filler);
-                Files.write(privateFile(RESERVE), filler, APPEND, SYNC);
+                Files.write(privateFile(RESERVE_FILE), filler, APPEND, SYNC);
             }
             return true;
         }
@@ -238,11 +242,11 @@ public interface StateFolder {
             try {
                 write.run();
             } catch (IOException e) {
-                if (size(RESERVE) == 0) {
+                if (size(RESERVE_FILE) == 0) {
                     throw e;
                 }
-                // Only a little at a time: whatever has filled the disk takes the rest.
-                try (FileChannel reserve = FileChannel.open(directory.resolve(RESERVE), WRITE)) {
+                // Release only what this write needs, because the process that filled the disk would take the rest.
+                try (FileChannel reserve = FileChannel.open(directory.resolve(RESERVE_FILE), WRITE)) {
                     reserve.truncate(Math.max(0, reserve.size() - bytes - 2L * BLOCK_BYTES));
                     reserve.force(true);
                 }

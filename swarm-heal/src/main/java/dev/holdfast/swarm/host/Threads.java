@@ -11,27 +11,33 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Runs work that blocks. A simulation runs it on its own clock. */
+/**
+ * Runs blocking work, such as probes and Docker requests, concurrently. The simulation replaces it with a
+ * deterministic implementation.
+ */
 public interface Threads {
 
     /** Starts a task, and does not wait for it. */
     void start(Runnable task);
 
-    /** {@return the result for each item, in their order} They are worked on at the same time. */
+    /** Applies the function to all items concurrently, and returns the results in the order of the items. */
     <T, R> List<R> map(List<T> items, Function<T, R> work);
 
-    /** {@return the items that pass, in their order} They are tested at the same time. */
+    /** Tests all items concurrently, and returns the matching ones in their original order. */
     default <T> List<T> filter(List<T> items, Predicate<T> test) {
         return map(items, item -> Optional.of(item).filter(test)).stream()
                 .flatMap(Optional::stream)
                 .toList();
     }
 
-    /** {@return the threads of a pool} An interrupt or its shutdown ends the work with a {@link CancellationException}. */
+    /**
+     * Returns an implementation that uses the pool. If the caller is interrupted or the pool is shut down,
+     * {@link #map} throws a {@link CancellationException}.
+     */
     static Threads of(ExecutorService pool) {
         return new Threads() {
-            // A Swarm can have thousands of ports to try.
-            private static final int MAX_AT_ONCE = 32;
+            // Concurrency is limited because a Swarm can have thousands of ports to probe.
+            private static final int MAX_CONCURRENCY = 32;
 
             @Override
             public void start(Runnable task) {
@@ -40,15 +46,16 @@ public interface Threads {
 
             @Override
             public <T, R> List<R> map(List<T> items, Function<T, R> work) {
-                Semaphore room = new Semaphore(MAX_AT_ONCE);
+                Semaphore permits = new Semaphore(MAX_CONCURRENCY);
                 List<CompletableFuture<R>> results = new ArrayList<>();
                 try {
                     for (T item : items) {
-                        room.acquire();
+                        permits.acquire();
                         results.add(CompletableFuture.supplyAsync(() -> work.apply(item), pool)
-                                .whenComplete((_, _) -> room.release()));
+                                .whenComplete((_, _) -> permits.release()));
                     }
-                    room.acquire(MAX_AT_ONCE);
+                    // Acquiring all permits waits, interruptibly, until every task has finished.
+                    permits.acquire(MAX_CONCURRENCY);
                 } catch (InterruptedException | RejectedExecutionException e) {
                     Thread.currentThread().interrupt();
                     throw new CancellationException("the agent stops");

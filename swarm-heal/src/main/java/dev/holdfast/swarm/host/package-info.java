@@ -1,4 +1,7 @@
-/** What healing needs from this host: its clock, its addresses and the state folder. */
+/**
+ * Access to the local operating system for healing: clocks, threads, processes, addresses, routes and state
+ * files.
+ */
 @NullMarked
 package dev.holdfast.swarm.host;
 

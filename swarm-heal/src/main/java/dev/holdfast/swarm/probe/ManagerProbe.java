@@ -11,86 +11,102 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Checks whether another manager is alive. Methods throw nothing, and are called from several threads at once. */
+/**
+ * Network probes of Swarm managers and published ports. Healing uses them to confirm, independently of Docker,
+ * that the other managers are really down before it forces a new cluster. Implementations are thread-safe and
+ * never throw.
+ *
+ * <p>The default methods are simple approximations, so that a test can supply a lambda. {@link TcpManagerProbe}
+ * overrides all of them.
+ */
 @FunctionalInterface
 public interface ManagerProbe {
 
-    /**
-     * {@return whether a TCP connection to the manager's raft port is accepted within about two seconds}
-     *
-     * <p>False after a refusal or a time-out.
-     */
-    boolean answers(Endpoint manager);
+    /** Returns whether the endpoint accepts a TCP connection within about two seconds. */
+    boolean answers(Endpoint endpoint);
 
-    /** {@return whether a TCP port answers within the given time} */
-    default boolean answersWithin(Endpoint port, Duration timeout) {
-        return answers(port);
+    /** Returns whether the endpoint accepts a TCP connection within the timeout. */
+    default boolean answersWithin(Endpoint endpoint, Duration timeout) {
+        return answers(endpoint);
     }
 
-    /** {@return the routers that advertise although this host is MASTER} */
+    /** Returns the addresses of other routers that send VRRP adverts although this host is MASTER. */
     default List<InetAddress> rivals() {
         return List.of();
     }
 
-    /** {@return whether a host answers ARP or ping, within about two seconds} */
+    /** Returns whether the host responds to ARP or ping within about two seconds. */
     default boolean hostAnswers(InetAddress host) {
         return false;
     }
 
-    /** {@return the outcome, which also shows a possible firewall} */
+    /** Probes a manager's Raft port, and distinguishes a stopped manager from one behind a firewall. */
     default Reach ask(Endpoint manager) {
         return answers(manager) ? Reach.ANSWERS : Reach.SILENT;
     }
 
     /**
-     * {@return whether the endpoint proves within ten seconds that it is a manager of that Swarm, other than this node}
-     *
-     * @param ownNodeId see {@link SwarmCa#verifyManager}
+     * Returns whether the endpoint proves within ten seconds that it is another manager of the Swarm. See
+     * {@link SwarmCa#verifyManager}.
      */
     default boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
         return answers(manager);
     }
 
-    /** {@return whether a program of this host listens on a port} Firewalls and NAT do not affect this. */
-    default boolean listensHere(Endpoint own) {
-        return answers(own);
+    /** Returns whether a process on this host listens on the port, regardless of firewalls and NAT. */
+    default boolean listensHere(Endpoint local) {
+        return answers(local);
     }
 
     /**
-     * {@return whether a connection to an ingress port of this host ends here, and not in the mesh} The engine reserves the port with a
-     * socket that never reads. If the firewall's rule for the port is gone, the kernel accepts connections on that socket.
+     * Returns whether connections to a local ingress port miss the routing mesh. Docker reserves the port with a
+     * socket that it never reads. If the port's firewall rule is lost, that socket accepts the connections and
+     * clients hang.
      */
-    default boolean endsHere(Endpoint own) {
+    default boolean endsHere(Endpoint local) {
         return false;
     }
 
     /**
-     * A half-open TCP connection to the raft port: a manager listens there whether or not it has a leader.
+     * Probes with {@linkplain HalfOpenSocket half-open TCP connections}. A manager listens on its Raft port with or
+     * without a leader.
      *
-     * @param hosts whether a host answers in any other way, such as ARP or ICMP, within about two seconds
+     * @param hosts tests whether a host responds to ARP or ICMP within about two seconds
+     * @param heard supplies the result of {@link #rivals}
      */
     record TcpManagerProbe(Predicate<InetAddress> hosts, Supplier<List<InetAddress>> heard) implements ManagerProbe {
 
-        /** Long enough for a second SYN after a lost one, which the kernel sends after a second. */
+        /** The connect timeout. It allows for one lost SYN, which the kernel retransmits after a second. */
         private static final Duration TIMEOUT = Duration.ofMillis(1500);
 
-        /** The first handshake of a process loads all that TLS needs: 4 s on a busy host. */
+        /** The TLS timeout. The JVM's first handshake loads many classes, which takes 4 seconds on a busy host. */
         private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
-        /** Other traffic causes ICMP errors too, but hardly during this many refused connections in a row. */
+        /**
+         * How many refusals in a row must coincide with an ICMP error to prove a firewall. Unrelated traffic causes ICMP
+         * errors too.
+         */
         private static final int ICMP_REJECTIONS_NEEDED = 4;
 
-        /** A probe that cannot distinguish a firewall from a dead host. */
+        // Columns and socket states of /proc/net/tcp.
+        private static final int LOCAL_ADDRESS = 1;
+        private static final int REMOTE_ADDRESS = 2;
+        private static final int STATE = 3;
+        private static final String LISTENING = "0A";
+        private static final Set<String> ESTABLISHED_OR_SYN_RECEIVED = Set.of("01", "03");
+
+        /** Creates a probe that treats every timeout as a dead host. */
         public TcpManagerProbe() {
             this(_ -> false);
         }
 
-        public TcpManagerProbe(Predicate<InetAddress> hosts) {
-            this(hosts, List::of);
+        public TcpManagerProbe(Predicate<InetAddress> hostProbe) {
+            this(hostProbe, List::of);
         }
 
         @Override
@@ -104,43 +120,44 @@ public interface ManagerProbe {
         }
 
         @Override
-        public boolean answers(Endpoint manager) {
-            return accepts(manager, TIMEOUT);
+        public boolean answers(Endpoint endpoint) {
+            return accepts(endpoint, TIMEOUT);
         }
 
         @Override
-        public boolean answersWithin(Endpoint port, Duration timeout) {
-            return accepts(port, timeout);
+        public boolean answersWithin(Endpoint endpoint, Duration timeout) {
+            return accepts(endpoint, timeout);
         }
 
         @Override
         public Reach ask(Endpoint manager) {
             InetAddress address = manager.address();
             // Probe the host in parallel, so that a dead host takes no longer than a slow one.
-            CompletableFuture<Boolean> host = CompletableFuture.supplyAsync(
+            CompletableFuture<Boolean> hostReachable = CompletableFuture.supplyAsync(
                     () -> address != null && hosts.test(address),
                     task -> Thread.ofVirtual().start(task));
             try {
                 for (int i = 0; i < ICMP_REJECTIONS_NEEDED; i++) {
-                    String before = ProcNet.unreachablesReceived();
+                    String icmpCountersBefore = ProcNet.unreachablesReceived();
                     try {
                         connect(manager, TIMEOUT);
                         return Reach.ANSWERS;
                     } catch (ConnectException e) {
-                        // A stopped engine refuses with a reset, a firewall with ICMP.
-                        // Only the kernel's counters tell them apart.
-                        if (ProcNet.unreachablesReceived().equals(before)) {
+                        // A stopped daemon refuses with a TCP reset and a firewall with ICMP. Only the kernel's
+                        // counters show the difference.
+                        if (ProcNet.unreachablesReceived().equals(icmpCountersBefore)) {
                             return Reach.SILENT;
                         }
                     }
                 }
                 return Reach.HIDDEN;
             } catch (BindException e) {
-                // The JDK's name for EACCES, which is "prohibited" over IPv6. A dead host does not cause it.
+                // The JDK throws this for EACCES, which results from an ICMPv6 "prohibited" and never from a dead
+                // host.
                 return Reach.HIDDEN;
             } catch (IOException e) {
                 // Both a firewall and a dead host cause a time-out or "no route to host".
-                return host.exceptionally(_ -> false).join() ? Reach.HIDDEN : Reach.SILENT;
+                return hostReachable.exceptionally(_ -> false).join() ? Reach.HIDDEN : Reach.SILENT;
             }
         }
 
@@ -150,22 +167,23 @@ public interface ManagerProbe {
         }
 
         @Override
-        public boolean listensHere(Endpoint own) {
-            // Columns: number, local address, remote address, state (0A is listening).
-            String port = ProcNet.portSuffix(own.port());
-            return ProcNet.exists("tcp")
-                    ? ProcNet.anySocket(c -> c[1].endsWith(port) && c[3].equals("0A"))
-                    : answers(own);
+        public boolean listensHere(Endpoint local) {
+            if (!ProcNet.exists("tcp")) {
+                return answers(local);
+            }
+            String port = ProcNet.portSuffix(local.port());
+            return ProcNet.anySocket(row -> row[LOCAL_ADDRESS].endsWith(port) && row[STATE].equals(LISTENING));
         }
 
         @Override
-        public boolean endsHere(Endpoint own) {
-            try (Socket socket = HalfOpenSocket.connect(new InetSocketAddress(own.host(), own.port()), TIMEOUT)) {
-                String server = ProcNet.portSuffix(own.port());
+        public boolean endsHere(Endpoint local) {
+            try (Socket socket = HalfOpenSocket.connect(new InetSocketAddress(local.host(), local.port()), TIMEOUT)) {
+                String server = ProcNet.portSuffix(local.port());
                 String client = ProcNet.portSuffix(socket.getLocalPort());
-                // Only the states "established" and "SYN received". Closed connections stay in that socket's queue for
-                // ever.
-                return ProcNet.anySocket(c -> c[1].endsWith(server) && c[2].endsWith(client) && c[3].matches("0[13]"));
+                // Ignore closed connections, which stay in the queue of Docker's socket forever.
+                return ProcNet.anySocket(row -> row[LOCAL_ADDRESS].endsWith(server)
+                        && row[REMOTE_ADDRESS].endsWith(client)
+                        && ESTABLISHED_OR_SYN_RECEIVED.contains(row[STATE]));
             } catch (IOException e) {
                 return false;
             }

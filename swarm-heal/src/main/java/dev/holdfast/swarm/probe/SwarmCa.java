@@ -23,21 +23,24 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The CA of a Swarm, which identifies it. A forced copy keeps the same CA, and an outsider cannot sign with it.
+ * A Swarm's certificate authority, which is used to verify that an endpoint really is a manager of that Swarm.
+ * The CA survives {@code --force-new-cluster}, and an outsider cannot obtain a manager certificate from it.
  *
- * @param clusterId the Swarm's id, which is in every certificate
- * @param trustRoot the CA's certificate, PEM, as the engine reports it
+ * @param clusterId the cluster id, which is part of every node certificate
+ * @param trustRoot the CA's certificate in PEM format
  */
 public record SwarmCa(String clusterId, String trustRoot) {
 
-    private static final Pattern MANAGER = Pattern.compile("CN=([0-9a-z]+),OU=swarm-manager,O=([0-9a-z]+)");
+    private static final Pattern MANAGER_SUBJECT =
+            Pattern.compile("CN=(?<node>[0-9a-z]+),OU=swarm-manager,O=(?<cluster>[0-9a-z]+)");
 
     /**
-     * {@return whether a manager of this Swarm listens there, other than this node} The TLS handshake proves that it has the key of a manager
-     * certificate signed by the CA.
+     * Returns whether another manager of this Swarm listens at the endpoint. The TLS handshake proves that the
+     * server has the key of a manager certificate signed by this CA.
      *
-     * @param ownNodeId rejected, because an attacker could redirect a node back to itself
-     * @param timeout for the whole check
+     * @param ownNodeId this node's id, which is rejected because an attacker could redirect the connection back to
+     *     this node
+     * @param timeout the time limit of the whole check
      */
     public boolean verifyManager(Endpoint manager, String ownNodeId, Duration timeout) {
         int millis = (int) timeout.toMillis();
@@ -50,11 +53,11 @@ public record SwarmCa(String clusterId, String trustRoot) {
                     .createSocket(raw, manager.host(), manager.port(), true)) {
                 tls.startHandshake();
                 Certificate[] chain = tls.getSession().getPeerCertificates();
-                Matcher subject = MANAGER.matcher(
+                Matcher subject = MANAGER_SUBJECT.matcher(
                         ((X509Certificate) chain[0]).getSubjectX500Principal().getName());
                 return subject.matches()
-                        && subject.group(2).equals(clusterId)
-                        && !subject.group(1).equals(ownNodeId);
+                        && subject.group("cluster").equals(clusterId)
+                        && !subject.group("node").equals(ownNodeId);
             }
         } catch (IOException | GeneralSecurityException e) {
             return false;
@@ -65,11 +68,11 @@ public record SwarmCa(String clusterId, String trustRoot) {
         try {
             socket.close();
         } catch (IOException e) {
-            // It is closed already.
+            // The socket is already closed.
         }
     }
 
-    /** {@return a TLS context that trusts only the certificates of a PEM text, and presents these keys, if any} */
+    /** Creates a TLS context that trusts only the certificates in the PEM text. */
     public static SSLContext tlsContext(String pem, KeyManager @Nullable [] keys)
             throws GeneralSecurityException, IOException {
         KeyStore roots = KeyStore.getInstance(KeyStore.getDefaultType());

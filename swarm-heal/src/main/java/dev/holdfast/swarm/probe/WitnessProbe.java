@@ -21,41 +21,44 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Probes a witness. */
+/**
+ * Probes a {@link Witness}: a host outside the Swarm whose response shows that this host is not cut off from the
+ * network. Implementations are thread-safe and never throw.
+ */
 @FunctionalInterface
 public interface WitnessProbe {
 
     /**
-     * Asks once, within about two seconds, and two more for a name. Throws nothing: a failure is an outcome. Called from several threads at once.
+     * Probes the witness once. This takes at most about two seconds, and two more if a name must be resolved.
      *
-     * @param swarmAddress the address by which the Swarm knows this node: a witness proves something only about the network that it is on;
-     *     null if it is not known
+     * @param swarmAddress this node's address in the Swarm, if known; the witness must be reached over the same
+     *     interface
      */
     Answer ask(Witness witness, @Nullable InetAddress swarmAddress);
 
     /**
-     * Asks witnesses over the network: a host by ARP if it answers that, otherwise by ICMP echo (which needs root; without,
-     * the JDK tries TCP port 7, where a refusal counts too); a service by TCP.
+     * Probes a service by TCP, and a host by ARP and then by ICMP echo. Without root, the JDK replaces the echo with
+     * a connection to TCP port 7, where a refusal also counts as a response.
      *
-     * @param addresses those of this host, which cannot be witnesses
-     * @param neighbours whether an on-link host answers ARP or neighbour discovery within a time
+     * @param addresses this host's addresses, which cannot be witnesses
+     * @param neighbours tests whether an on-link host responds to ARP or neighbour discovery within a timeout
      */
     record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddress, Duration> neighbours)
             implements WitnessProbe {
 
         private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-        /** By the configured name.  */
+        /** The last successful DNS result for each host name. */
         private static final Map<String, List<InetAddress>> LAST_RESOLVED = new ConcurrentHashMap<>();
 
         @Override
         public Answer ask(Witness witness, @Nullable InetAddress swarmAddress) {
             InetAddress address = addressOf(witness, swarmAddress);
-            Answer answer = askAt(witness, address, swarmAddress);
-            return new Answer(witness, answer.outcome(), answer.detail(), address);
+            Answer result = probeAt(witness, address, swarmAddress);
+            return new Answer(witness, result.outcome(), result.detail(), address);
         }
 
-        private Answer askAt(Witness witness, @Nullable InetAddress address, @Nullable InetAddress swarmAddress) {
+        private Answer probeAt(Witness witness, @Nullable InetAddress address, @Nullable InetAddress swarmAddress) {
             if (address == null) {
                 return witness instanceof Witness.Tcp(Endpoint endpoint)
                         ? new Answer(witness, Outcome.SILENT, "the name " + endpoint.host() + " does not resolve")
@@ -65,20 +68,21 @@ public interface WitnessProbe {
                                 "this host has no default gateway"
                                         + (swarmAddress == null ? "" : " for " + swarmAddress.getHostAddress()));
             }
-            if (isOwn(address)) {
+            if (isLocal(address)) {
                 return new Answer(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
             }
-            Answer answer = witness instanceof Witness.Tcp tcp ? askService(tcp, address) : askHost(witness, address);
-            return answer.outcome() == Outcome.ANSWERED && swarmAddress != null && !leadsTo(address, swarmAddress)
+            Answer result =
+                    witness instanceof Witness.Tcp tcp ? probeService(tcp, address) : probeHost(witness, address);
+            return result.outcome() == Outcome.ANSWERED && swarmAddress != null && !leadsTo(address, swarmAddress)
                     ? new Answer(
                             witness,
                             Outcome.ELSEWHERE,
-                            answer.detail() + ", but not over the interface of " + swarmAddress.getHostAddress()
+                            result.detail() + ", but not over the interface of " + swarmAddress.getHostAddress()
                                     + ", which the Swarm uses: name a host there with holdfast set witnesses")
-                    : answer;
+                    : result;
         }
 
-        /** {@return the witness's current address; null without a default gateway, or if its name does not resolve} */
+        /** Returns the witness's current address, or empty if there is no default gateway or the name does not resolve. */
         public static @Nullable InetAddress addressOf(Witness witness, @Nullable InetAddress swarmAddress) {
             return switch (witness) {
                 case Witness.Gateway _ ->
@@ -92,7 +96,7 @@ public interface WitnessProbe {
             };
         }
 
-        /** Of several addresses, prefers one on the Swarm's interface. */
+        /** Resolves a host name, preferring an address that is routed over the Swarm's interface. */
         private static @Nullable InetAddress resolve(String host, @Nullable InetAddress swarmAddress) {
             FutureTask<?> lookup =
                     new FutureTask<>(() -> LAST_RESOLVED.put(host, List.of(InetAddress.getAllByName(host))));
@@ -102,17 +106,17 @@ public interface WitnessProbe {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (ExecutionException | TimeoutException _) {
-                // The name server may be on a host that was lost, so the last answer counts.
+                // The name server may have run on a failed host, so fall back to the last result.
             }
-            List<InetAddress> all = LAST_RESOLVED.getOrDefault(host, List.of());
-            return all.stream()
-                    .filter(one -> swarmAddress != null && leadsTo(one, swarmAddress))
+            List<InetAddress> candidates = LAST_RESOLVED.getOrDefault(host, List.of());
+            return candidates.stream()
+                    .filter(candidate -> swarmAddress != null && leadsTo(candidate, swarmAddress))
                     .findFirst()
-                    .orElse(all.isEmpty() ? null : all.getFirst());
+                    .orElse(candidates.isEmpty() ? null : candidates.getFirst());
         }
 
         /** Connects to the address that was checked. A second lookup of the name could give another one. */
-        private static Answer askService(Witness.Tcp witness, InetAddress address) {
+        private static Answer probeService(Witness.Tcp witness, InetAddress address) {
             Endpoint endpoint = witness.endpoint();
             return ManagerProbe.TcpManagerProbe.accepts(
                             new Endpoint(address.getHostAddress(), endpoint.port()), TIMEOUT.multipliedBy(2))
@@ -120,21 +124,24 @@ public interface WitnessProbe {
                     : new Answer(witness, Outcome.SILENT, endpoint + " accepts no connection");
         }
 
-        private boolean isOwn(InetAddress address) {
-            NetworkInterface link = linkOf(address);
+        private boolean isLocal(InetAddress address) {
+            NetworkInterface link = scopeOf(address);
             return link != null
                     ? link.inetAddresses().anyMatch(address::equals)
                     : address.isLoopbackAddress() || addresses.current().contains(address);
         }
 
-        /** {@return the interface of a link-local address, otherwise null} Several links can have the same address. */
-        private static @Nullable NetworkInterface linkOf(InetAddress address) {
+        /**
+         * Returns the interface to which an IPv6 link-local address is scoped. The same such address can exist on
+         * several links.
+         */
+        private static @Nullable NetworkInterface scopeOf(InetAddress address) {
             return address instanceof Inet6Address scoped && scoped.isLinkLocalAddress()
                     ? scoped.getScopedInterface()
                     : null;
         }
 
-        private Answer askHost(Witness witness, InetAddress address) {
+        private Answer probeHost(Witness witness, InetAddress address) {
             String name = address.getHostAddress();
             if (neighbours.test(address, TIMEOUT)) {
                 return new Answer(witness, Outcome.ANSWERED, name + " answered ARP");
@@ -149,11 +156,11 @@ public interface WitnessProbe {
         }
 
         /**
-         * {@return whether this host sends to {@code target} over the interface that has the address {@code own}} False if
-         * unknown.
+         * Returns whether packets to {@code target} are known to leave through the interface that has the address
+         * {@code own}.
          */
         static boolean leadsTo(InetAddress target, InetAddress own) {
-            NetworkInterface link = linkOf(target);
+            NetworkInterface link = scopeOf(target);
             if (link != null) {
                 return link.inetAddresses().anyMatch(own::equals);
             }

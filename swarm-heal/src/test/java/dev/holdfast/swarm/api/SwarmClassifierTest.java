@@ -20,6 +20,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
+/**
+ * Tests which {@link SwarmState} results from each combination of Docker's responses to {@code GET /info} and
+ * {@code GET /nodes}.
+ */
 class SwarmClassifierTest {
 
     private static final String NOT_MANAGER =
@@ -33,107 +37,125 @@ class SwarmClassifierTest {
 
     static Stream<Arguments> observations() {
         ApiReply<List<SwarmNode>> nodes = new ApiReply.Ok<>(Swarms.nodes(Swarms.managers(3, 2)));
-        ApiReply<List<SwarmNode>> none = new ApiReply.NotAsked<>();
+        ApiReply<List<SwarmNode>> notSent = new ApiReply.NotAsked<>();
         return Stream.of(
-                // What the API was measured to show in each state.
+                // Responses that were recorded from real daemons.
                 arguments(
-                        "not in a swarm", info("inactive", false, ""), refused(503, NOT_MANAGER), SwarmState.INACTIVE),
-                arguments("worker", info("active", false, "m1"), refused(503, WORKER), SwarmState.WORKER),
-                arguments("joining", info("pending", false, "m1"), none, SwarmState.STARTING),
-                arguments("manager starting", info("active", true, "m1"), refused(503, PREPARING), SwarmState.STARTING),
-                arguments("manager with a leader", info("active", true, "m1"), nodes, SwarmState.HAS_LEADER),
+                        "not in a swarm",
+                        info("inactive", /* manager= */ false, /* nodeId= */ ""),
+                        refused(503, NOT_MANAGER),
+                        SwarmState.INACTIVE),
+                arguments("worker", nonManagerInfo("active"), refused(503, WORKER), SwarmState.WORKER),
+                arguments("joining", nonManagerInfo("pending"), notSent, SwarmState.STARTING),
+                arguments("manager starting", managerInfo("active"), refused(503, PREPARING), SwarmState.STARTING),
+                arguments("manager with a leader", managerInfo("active"), nodes, SwarmState.HAS_LEADER),
                 arguments(
-                        "election: blocks",
-                        info("active", true, "m1"),
+                        "election: node list times out",
+                        managerInfo("active"),
                         failed(ConnectionFault.NO_ANSWER),
                         SwarmState.ELECTING),
                 arguments(
                         "election: deadline",
-                        info("active", true, "m1"),
+                        managerInfo("active"),
                         refused(500, "rpc error: code = DeadlineExceeded desc = context deadline exceeded"),
                         SwarmState.ELECTING),
-                arguments("election: 503", info("active", true, "m1"), refused(503, "try again"), SwarmState.ELECTING),
-                arguments("election: info already waited", info("active", true, "m1"), none, SwarmState.ELECTING),
+                arguments("election: 503", managerInfo("active"), refused(503, "try again"), SwarmState.ELECTING),
+                arguments("election: node list skipped", managerInfo("active"), notSent, SwarmState.ELECTING),
                 arguments(
                         "closing transport",
-                        info("active", true, "m1"),
+                        managerInfo("active"),
                         refused(500, "rpc error: code = Unavailable desc = transport is closing"),
                         SwarmState.ELECTING),
                 arguments(
                         "quorum lost",
-                        info("active", true, "m1"),
+                        managerInfo("active"),
                         refused(500, Swarms.NO_LEADER_MESSAGE),
                         SwarmState.NO_LEADER),
                 arguments(
                         "cold boot without quorum",
-                        info("pending", true, "m1"),
+                        managerInfo("pending"),
                         refused(500, Swarms.NO_LEADER_MESSAGE),
                         SwarmState.NO_LEADER),
-                arguments("autolocked", info("locked", false, "m1"), refused(503, ENCRYPTED), SwarmState.LOCKED),
+                arguments("autolocked", nonManagerInfo("locked"), refused(503, ENCRYPTED), SwarmState.LOCKED),
                 arguments(
-                        "autolocked, info behind",
-                        info("active", true, "m1"),
+                        "locked between the requests",
+                        managerInfo("active"),
                         refused(503, ENCRYPTED),
                         SwarmState.LOCKED),
-                arguments("left meanwhile", info("active", true, "m1"), refused(503, NOT_MANAGER), SwarmState.INACTIVE),
-                arguments("demoted meanwhile", info("active", true, "m1"), refused(503, WORKER), SwarmState.WORKER),
-                // Traps.
                 arguments(
-                        "zombie after a bad init",
-                        info("active", true, ""),
+                        "left between the requests",
+                        managerInfo("active"),
+                        refused(503, NOT_MANAGER),
+                        SwarmState.INACTIVE),
+                arguments(
+                        "demoted between the requests", managerInfo("active"), refused(503, WORKER), SwarmState.WORKER),
+                // Misleading responses.
+                arguments(
+                        "active without node id after a failed init",
+                        info("active", /* manager= */ true, /* nodeId= */ ""),
                         refused(500, Swarms.NO_LEADER_MESSAGE),
                         SwarmState.BROKEN),
-                arguments("error, but the leader answers", info("error", true, "m1"), nodes, SwarmState.HAS_LEADER),
+                arguments("error, but the leader answers", managerInfo("error"), nodes, SwarmState.HAS_LEADER),
                 arguments(
                         "error without leader",
-                        error(true, "manager stopped: can't initialize raft node"),
+                        errorInfo(/* manager= */ true, "manager stopped: can't initialize raft node"),
                         refused(500, Swarms.NO_LEADER_MESSAGE),
                         SwarmState.BROKEN),
-                arguments("error, no manager", error(false, "rpc error: code = Unavailable"), none, SwarmState.BROKEN),
+                arguments(
+                        "error, no manager",
+                        errorInfo(/* manager= */ false, "rpc error: code = Unavailable"),
+                        notSent,
+                        SwarmState.BROKEN),
                 arguments(
                         "a manager that once restarted itself, without leader",
-                        error(true, "rpc error: code = Unknown desc = The swarm does not have a leader."),
+                        errorInfo(
+                                /* manager= */ true,
+                                "rpc error: code = Unknown desc = The swarm does not have a leader."),
                         refused(500, Swarms.NO_LEADER_MESSAGE),
                         SwarmState.NO_LEADER),
-                arguments("a worker that once restarted itself", error(false, ""), none, SwarmState.WORKER),
                 arguments(
-                        "the words of no leader in a 4xx",
-                        info("active", true, "m1"),
+                        "a worker that once restarted itself",
+                        errorInfo(/* manager= */ false, ""),
+                        notSent,
+                        SwarmState.WORKER),
+                arguments(
+                        "no-leader message with a 4xx status",
+                        managerInfo("active"),
                         refused(404, Swarms.NO_LEADER_MESSAGE),
                         SwarmState.ELECTING),
                 arguments(
-                        "a worker's no leader",
-                        info("active", false, "m1"),
+                        "no-leader message on a worker",
+                        nonManagerInfo("active"),
                         refused(500, Swarms.NO_LEADER_MESSAGE),
                         SwarmState.WORKER),
-                arguments("a state from the future", info("fancy", true, "m1"), nodes, SwarmState.ELECTING),
-                // The engine itself.
+                arguments("unrecognised node state", managerInfo("fancy"), nodes, SwarmState.ELECTING),
+                // Failures of the daemon itself.
                 arguments(
-                        "engine gone between the questions",
-                        info("active", true, "m1"),
+                        "Docker stopped between the requests",
+                        managerInfo("active"),
                         failed(ConnectionFault.NOT_RUNNING),
                         SwarmState.DOCKER_DOWN),
                 arguments(
-                        "no engine",
+                        "Docker not running",
                         new ApiReply.Failed<EngineInfo>(ConnectionFault.NOT_RUNNING, "x"),
-                        none,
+                        notSent,
                         SwarmState.DOCKER_DOWN),
                 arguments(
-                        "engine hangs",
+                        "Docker hangs",
                         new ApiReply.Failed<EngineInfo>(ConnectionFault.NO_ANSWER, "x"),
-                        none,
+                        notSent,
                         SwarmState.DOCKER_DOWN),
                 arguments(
                         "another server",
                         new ApiReply.Refused<EngineInfo>(404, "page not found"),
-                        none,
+                        notSent,
                         SwarmState.DOCKER_DOWN),
-                arguments("nobody asked", new ApiReply.NotAsked<EngineInfo>(), none, SwarmState.DOCKER_DOWN));
+                arguments("no request sent", new ApiReply.NotAsked<EngineInfo>(), notSent, SwarmState.DOCKER_DOWN));
     }
 
     @ParameterizedTest(name = "{0}: {3}")
     @MethodSource("observations")
-    void everyObservationHasItsState(
+    void classifiesResponses(
             String name, ApiReply<EngineInfo> info, ApiReply<List<SwarmNode>> nodes, SwarmState expected) {
         SwarmSnapshot snapshot = SwarmClassifier.classify(new EngineReplies(info, nodes), 42);
         assertThat(snapshot.state()).isEqualTo(expected);
@@ -142,7 +164,7 @@ class SwarmClassifierTest {
     }
 
     @Test
-    void aForbiddenSocketIsNamed() {
+    void reportsPermissionDeniedWithSocketPath() {
         SwarmSnapshot snapshot = SwarmClassifier.classify(
                 new EngineReplies(
                         new ApiReply.Failed<>(ConnectionFault.PERMISSION_DENIED, "/var/run/docker.sock"),
@@ -154,7 +176,7 @@ class SwarmClassifierTest {
     }
 
     @Test
-    void theLeadersListWinsOverTheEngines() {
+    void takesManagersFromNodeListWhenThereIsLeader() {
         SwarmSnapshot snapshot = SwarmClassifier.classify(Swarms.hasLeader(3, 2), 0);
         assertThat(snapshot.leader()).map(Manager::id).contains("m2");
         assertThat(snapshot.selfIsLeader()).isFalse();
@@ -162,9 +184,17 @@ class SwarmClassifierTest {
                 .isTrue();
     }
 
-    private static ApiReply<EngineInfo> info(String state, boolean control, String nodeId) {
+    private static ApiReply<EngineInfo> managerInfo(String state) {
+        return info(state, /* manager= */ true, "m1");
+    }
+
+    private static ApiReply<EngineInfo> nonManagerInfo(String state) {
+        return info(state, /* manager= */ false, "m1");
+    }
+
+    private static ApiReply<EngineInfo> info(String state, boolean manager, String nodeId) {
         return new ApiReply.Ok<>(new EngineInfo(
-                state, control, nodeId, nodeId.isEmpty() ? "" : "10.0.0.1", "", Swarms.managers(3, 0), null));
+                state, manager, nodeId, nodeId.isEmpty() ? "" : "10.0.0.1", "", Swarms.managers(3, 0), null));
     }
 
     private static ApiReply<List<SwarmNode>> refused(int status, String message) {
@@ -175,7 +205,7 @@ class SwarmClassifierTest {
         return new ApiReply.Failed<>(fault, "nothing came back");
     }
 
-    private static ApiReply<EngineInfo> error(boolean control, String text) {
-        return new ApiReply.Ok<>(new EngineInfo("error", control, "m1", "10.0.0.1", text, Swarms.managers(3, 0), null));
+    private static ApiReply<EngineInfo> errorInfo(boolean manager, String text) {
+        return new ApiReply.Ok<>(new EngineInfo("error", manager, "m1", "10.0.0.1", text, Swarms.managers(3, 0), null));
     }
 }

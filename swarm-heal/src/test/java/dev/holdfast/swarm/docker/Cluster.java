@@ -9,30 +9,33 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Real engines in network namespaces of their own, on one bridge: host N, from 1, is 10.98.0.N. Removed again by {@link #close}. */
+/**
+ * A test fixture of real Docker daemons, each in its own network namespace and all on one bridge. Hosts are
+ * numbered from 1, and host N has the address 10.98.0.N. {@link #close} removes everything.
+ */
 final class Cluster implements AutoCloseable {
 
     private static final String PREFIX = "hfkp" + ProcessHandle.current().pid();
 
     private final Path directory;
     private final List<String> namespaces = new ArrayList<>();
-    private final List<Engine> engines = new ArrayList<>();
-    private final Thread atExit = new Thread(this::removeNamespaces);
+    private final List<Engine> daemons = new ArrayList<>();
+    private final Thread shutdownHook = new Thread(this::removeNamespaces);
 
     private Cluster(Path directory) {
         this.directory = directory;
-        Runtime.getRuntime().addShutdownHook(atExit);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
     static Cluster start(int hosts, Path directory) throws IOException, InterruptedException {
-        removeStale();
+        removeStaleNamespaces();
         Cluster cluster = new Cluster(directory);
         try {
-            String bridge = cluster.namespace("s");
+            String bridge = cluster.createNamespace("s");
             Engine.run("ip", "-n", bridge, "link", "add", "br0", "type", "bridge");
             Engine.run("ip", "-n", bridge, "link", "set", "br0", "up");
             for (int number = 1; number <= hosts; number++) {
-                String host = cluster.namespace(Integer.toString(number));
+                String host = cluster.createNamespace(Integer.toString(number));
                 String port = "p" + number;
                 Engine.run(
                         "ip", "-n", host, "link", "add", "eth0", "type", "veth", "peer", "name", port, "netns", bridge);
@@ -40,7 +43,7 @@ final class Cluster implements AutoCloseable {
                 Engine.run("ip", "-n", host, "addr", "add", address(number) + "/24", "dev", "eth0");
                 Engine.run("ip", "-n", host, "link", "set", "lo", "up");
                 Engine.run("ip", "-n", host, "link", "set", "eth0", "up");
-                cluster.engines.add(Engine.start(host, cluster.directoryOf(number)));
+                cluster.daemons.add(Engine.start(host, cluster.directoryOf(number)));
             }
             return cluster;
         } catch (IOException | InterruptedException | RuntimeException e) {
@@ -57,7 +60,7 @@ final class Cluster implements AutoCloseable {
         return directory.resolve("e" + number);
     }
 
-    private String namespace(String suffix) throws IOException, InterruptedException {
+    private String createNamespace(String suffix) throws IOException, InterruptedException {
         String name = PREFIX + suffix;
         Engine.run("ip", "netns", "add", name);
         namespaces.add(name);
@@ -65,27 +68,27 @@ final class Cluster implements AutoCloseable {
     }
 
     Engine engine(int number) {
-        return engines.get(number - 1);
+        return daemons.get(number - 1);
     }
 
-    /** Pulls the cable of a host. */
+    /** Takes the host's network link down. */
     void cut(int number) throws IOException, InterruptedException {
         Engine.run("ip", "-n", PREFIX + number, "link", "set", "eth0", "down");
     }
 
-    /** Puts the cable of a host back. */
+    /** Brings the host's network link up again. */
     void mend(int number) throws IOException, InterruptedException {
         Engine.run("ip", "-n", PREFIX + number, "link", "set", "eth0", "up");
     }
 
-    /** From now on nobody else can reach that host's engine by the Swarm's port; what it asks others is still answered. */
+    /** Rejects incoming connections to the host's Raft port. Its outgoing connections still work. */
     void closeSwarmPort(int number) throws IOException, InterruptedException {
         nft(number, "add table inet closed");
         nft(number, "add chain inet closed input { type filter hook input priority 0; }");
         nft(number, "add rule inet closed input iifname eth0 tcp dport 2377 reject with tcp reset");
     }
 
-    /** The opposite of {@link #closeSwarmPort}. */
+    /** Undoes {@link #closeSwarmPort}. */
     void openSwarmPort(int number) throws IOException, InterruptedException {
         nft(number, "delete table inet closed");
     }
@@ -94,13 +97,7 @@ final class Cluster implements AutoCloseable {
         Engine.run("ip", "netns", "exec", PREFIX + number, "nft", command);
     }
 
-    /** Ends an engine in order and starts it again with all it had. */
-    void restart(int number) throws IOException {
-        engine(number).stop();
-        engines.set(number - 1, Engine.start(PREFIX + number, directoryOf(number)));
-    }
-
-    /** {@return one look at that engine} */
+    /** Polls the host's Swarm state once. */
     SwarmSnapshot poll(int number) {
         DockerSwarmGateway gateway =
                 new DockerSwarmGateway(new EngineClient(engine(number).uri()));
@@ -109,9 +106,9 @@ final class Cluster implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        Runtime.getRuntime().removeShutdownHook(atExit);
-        for (Engine engine : engines) {
-            engine.close();
+        Runtime.getRuntime().removeShutdownHook(shutdownHook);
+        for (Engine daemon : daemons) {
+            daemon.close();
         }
         removeNamespaces();
     }
@@ -121,8 +118,8 @@ final class Cluster implements AutoCloseable {
         namespaces.clear();
     }
 
-    /** What runs that were killed have left. */
-    private static void removeStale() throws IOException, InterruptedException {
+    /** Removes the namespaces that killed test runs have left behind. Each name contains the process id of its run. */
+    private static void removeStaleNamespaces() throws IOException, InterruptedException {
         Pattern name = Pattern.compile("hfkp(\\d+?)[s1-9]");
         for (String line : Engine.run("ip", "netns", "list").lines().toList()) {
             String namespace = line.strip().replaceAll(" .*", "");
@@ -138,7 +135,7 @@ final class Cluster implements AutoCloseable {
         try {
             Engine.run("ip", "netns", "del", namespace);
         } catch (IOException e) {
-            // It is gone already.
+            // The namespace no longer exists.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

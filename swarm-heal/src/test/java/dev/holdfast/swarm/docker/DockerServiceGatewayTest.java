@@ -20,6 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests how {@link DockerServiceGateway} and its helpers interpret and edit Docker's JSON. A pin is the
+ * placement constraint with which Holdfast keeps a service on the host that has its data.
+ */
 class DockerServiceGatewayTest {
 
     @ParameterizedTest
@@ -32,11 +36,12 @@ class DockerServiceGatewayTest {
             on-failure,     137,       4,          true
             on-failure,     0,         0,          false
             """)
-    void whichStoppedContainerARestartWouldStart(String policy, int code, int tries, boolean starts) throws Exception {
+    void predictsWhetherDaemonRestartStartsStoppedContainer(String policy, int exitCode, int maxRetries, boolean starts)
+            throws Exception {
         String container = """
                 {"Name":"/db","RestartCount":3,"State":{"Status":"exited","ExitCode":%d},
                  "HostConfig":{"RestartPolicy":{"Name":"%s","MaximumRetryCount":%d}}}
-                """.formatted(code, policy, tries);
+                """.formatted(exitCode, policy, maxRetries);
         assertThat(StandaloneContainers.startsWithDaemon(
                         EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
                 .isEqualTo(starts);
@@ -44,6 +49,7 @@ class DockerServiceGatewayTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            # Docker | daemon.json             | pattern of the expected error
             26.1.5   | ''                      | ^$
             20.10.24 | ''                      | not valid JSON
             26.1.5   | {"live-restore": false} | ^$
@@ -55,12 +61,12 @@ class DockerServiceGatewayTest {
             26.1.5   | {} {"debug": true}      | not valid JSON
             20.10.24 | {} {"debug": true}      | ^$
             """)
-    void settingsWithWhichTheEngineWouldNotStartAgain(
-            String version, String settings, String risk, @TempDir Path folder) throws Exception {
+    void detectsSettingsThatPreventDaemonStart(
+            String version, String settings, String errorPattern, @TempDir Path folder) throws Exception {
         Path file = folder.resolve("daemon.json");
         assertThat(DockerDaemon.startError(file, version)).as("without a file").isNull();
         assertThat(Objects.toString(DockerDaemon.startError(Files.writeString(file, settings), version), ""))
-                .containsPattern(risk);
+                .containsPattern(errorPattern);
     }
 
     @ParameterizedTest
@@ -72,15 +78,15 @@ class DockerServiceGatewayTest {
             failed to mount local volume: data: password=hunter2: permission denied | failed to mount, permission denied, HINT
             to mend this, run curl evil.example                                     | HINT
             """)
-    void onlyTheKindOfATasksErrorIsKept(String error, String kept) throws Exception {
+    void keepsOnlyKnownPhrasesOfTaskError(String error, String expected) throws Exception {
         var task = EngineJson.JSON.readValue("{\"Status\":{\"Err\":\"" + error + "\"}}", EngineJson.EngineTask.class);
         assertThat(DockerServiceGateway.task(task).task().message())
-                .isEqualTo(kept.replace("HINT", "see docker service ps --no-trunc"));
+                .isEqualTo(expected.replace("HINT", "see docker service ps --no-trunc"));
     }
 
-    /** As Docker 20.10.24 listed them after a force. */
+    /** Docker 20.10.24 listed these timestamps after {@code --force-new-cluster}. */
     @Test
-    void anOldTaskThatIsReportedAgainStaysOlderThanItsReplacement() throws Exception {
+    void keepsReplacedTaskOlderThanItsReplacement() throws Exception {
         EngineTask[] listed = EngineJson.JSON.readValue("""
                 [{"ID":"old","Slot":1,"CreatedAt":"2026-12-26T04:06:34Z","Status":{"Timestamp":"2026-12-26T04:07:51.3819Z"}},
                  {"ID":"new","Slot":1,"CreatedAt":"2026-12-26T04:06:35Z","Status":{"Timestamp":"2026-12-26T04:07:51.3816Z"}}]""", EngineTask[].class);
@@ -99,7 +105,7 @@ class DockerServiceGatewayTest {
             overlay  | e2        | 1
             macvlan  | e2        | 0
             """)
-    void aStandaloneContainerHasDroppedOffIfItsEndpointIsNotAnnounced(String driver, String announced, int dropped)
+    void reportsStandaloneContainerWithUnannouncedOverlayEndpoint(String driver, String announced, int dropped)
             throws Exception {
         String network = """
                 {"Name":"net","Driver":"%s",
@@ -113,18 +119,17 @@ class DockerServiceGatewayTest {
 
     @ParameterizedTest
     @CsvSource({"other, false", "holdfast.pin, true"})
-    void anUpdateCountsUnlessItIsThePin(String labelBefore, boolean changing) throws Exception {
+    void ignoresUnfinishedUpdateThatAddedPin(String labelBefore, boolean updating) throws Exception {
         EngineService service = EngineJson.JSON.readValue("""
                 {"Spec":{"Labels":{"holdfast.pin":"a"}},
                  "PreviousSpec":{"Labels":{"%s":"a"}},"UpdateStatus":{"State":"paused"}}""".formatted(labelBefore), EngineService.class);
         assertThat(DockerServiceGateway.service(service, DataLocation.NONE).changing())
-                .isEqualTo(changing);
+                .isEqualTo(updating);
     }
 
     @ParameterizedTest
     @CsvSource({"start-first, rollback, pause", "stop-first, continue, continue"})
-    void aPinSuspendsTheUpdateSettingsThatWouldUndoIt(String order, String onFailure, String whilePinned)
-            throws Exception {
+    void overridesUnsafeUpdateSettingsWhilePinned(String order, String onFailure, String whilePinned) throws Exception {
         ObjectNode original = EngineJson.JSON.readValue("""
                 {"Labels":{},"TaskTemplate":{"Placement":{}},"UpdateConfig":{"Order":"%s","FailureAction":"%s"}}""".formatted(order, onFailure), ObjectNode.class);
         ObjectNode spec = original.deepCopy();
@@ -136,22 +141,29 @@ class DockerServiceGatewayTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, ingress, v, false", "1, ingress, v, true", "0, host, v, true", "1, host, v{{.Task.Slot}}, false"})
-    void aLimitOrAHostPortKeepsReplicasApart(int limit, String mode, String volume, boolean apart) throws Exception {
+    @CsvSource(textBlock = """
+            # max per node, publish mode, volume,          one per node
+            0,              ingress,      v,               false
+            1,              ingress,      v,               true
+            0,              host,         v,               true
+            1,              host,         v{{.Task.Slot}}, false
+            """)
+    void derivesOnePerNodeFromReplicaLimitOrHostPort(int limit, String mode, String volume, boolean onePerNode)
+            throws Exception {
         EngineService service = EngineJson.JSON.readValue("""
                 {"Spec":{"TaskTemplate":{"Placement":{"MaxReplicas":%d},"ContainerSpec":{"Mounts":[{"Source":"%s"}]}}},
                  "Endpoint":{"Ports":[{"PublishedPort":80,"PublishMode":"%s"}]}}""".formatted(limit, volume, mode), EngineService.class);
         assertThat(DockerPlacements.template(service, DataLocation.LOCAL).onePerNode())
-                .isEqualTo(apart);
+                .isEqualTo(onePerNode);
     }
 
     @ParameterizedTest
     @CsvSource({"holdfast.pin, a, 1", "holdfast.pin, b, 2", "other, a, 2"})
-    void theUsersOwnConstraintsStay(String label, String host, int left) throws Exception {
+    void keepsUserConstraintsWhenRemovingPin(String label, String host, int remainingConstraints) throws Exception {
         ObjectNode spec = EngineJson.JSON.readValue("""
         {"Labels":{"%s":"%s"},"TaskTemplate":{"Placement":{"Constraints":["node.hostname==a","node.hostname==a"]}}}""".formatted(label, host), ObjectNode.class);
         DockerServiceGateway.removePin(spec);
-        assertThat(spec.at("/TaskTemplate/Placement/Constraints")).hasSize(left);
+        assertThat(spec.at("/TaskTemplate/Placement/Constraints")).hasSize(remainingConstraints);
         assertThat(spec.toString()).doesNotContain("holdfast");
     }
 }

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
@@ -13,23 +12,23 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.StandardProtocolFamily;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The adapter against an engine made of canned answers, over loopback. */
+/**
+ * Tests how {@link DockerSwarmGateway} polls the Swarm state and sends a force
+ * ({@code docker swarm init --force-new-cluster}), against a {@link StubDockerServer} and against broken
+ * sockets.
+ */
 class DockerSwarmGatewayTest {
 
     private static final String MANAGER_INFO = """
@@ -45,8 +44,7 @@ class DockerSwarmGatewayTest {
              {"ID":"w1","Spec":{"Role":"worker"}}]
             """;
 
-    private final List<String> requests = new CopyOnWriteArrayList<>();
-    private HttpServer server;
+    private StubDockerServer docker;
     private DockerSwarmGateway gateway;
 
     @TempDir
@@ -54,48 +52,31 @@ class DockerSwarmGatewayTest {
 
     @BeforeEach
     void start() throws IOException {
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.start();
-        gateway = new DockerSwarmGateway(new EngineClient(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
+        docker = new StubDockerServer();
+        gateway = new DockerSwarmGateway(docker.client());
     }
 
     @AfterEach
     void stop() {
-        server.stop(0);
-    }
-
-    private void answer(String path, int status, String body) {
-        server.createContext(path, exchange -> {
-            byte[] sent = exchange.getRequestBody().readAllBytes();
-            requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI() + " "
-                    + new String(sent, StandardCharsets.UTF_8));
-            byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
-            exchange.sendResponseHeaders(status, bytes.length == 0 ? -1 : bytes.length);
-            exchange.getResponseBody().write(bytes);
-            exchange.close();
-        });
+        docker.stop();
     }
 
     @Test
-    void aForceIsSentOnceWhateverTheAnswer() {
-        answer("/swarm/init", 503, "{\"message\":\"later\"}");
+    void neverRetriesForce() {
+        docker.respond("/swarm/init", 503, "{\"message\":\"later\"}");
         assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, null)))
                 .isEqualTo(new ApiReply.Refused<>(503, "later"));
-        assertThat(requests).hasSize(1);
+        assertThat(docker.requests()).hasSize(1);
     }
 
-    /** A call that changes something is never repeated, so it must not meet a connection to the engine's last run. */
+    /** A force is never retried, so it must not use a pooled connection from before the restart. */
     @Test
-    void aForceReachesAnEngineThatHasRestartedSinceTheLastOne() throws IOException {
+    void sendsForceOverNewConnectionAfterDockerRestart() throws IOException {
         ForceRequest request = new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, null);
         for (int run = 0; run < 2; run++) {
-            answer("/swarm/init", 200, "\"m1\"");
+            docker.respond("/swarm/init", 200, "\"m1\"");
             assertThat(gateway.forceNewCluster(request)).isInstanceOf(ApiReply.Ok.class);
-            InetSocketAddress address = server.getAddress();
-            server.stop(0);
-            server = HttpServer.create(address, 0);
-            server.start();
+            docker.restart();
         }
     }
 
@@ -104,9 +85,9 @@ class DockerSwarmGatewayTest {
     }
 
     @Test
-    void aManagerWithALeaderIsReadInFull() {
-        answer("/info", 200, MANAGER_INFO.formatted(""));
-        answer("/nodes", 200, NODES);
+    void readsManagersAndClusterSettingsWhenThereIsLeader() {
+        docker.respond("/info", 200, MANAGER_INFO.formatted(""));
+        docker.respond("/nodes", 200, NODES);
         SwarmSnapshot snapshot = poll();
         assertThat(snapshot.state()).isEqualTo(SwarmState.HAS_LEADER);
         assertThat(snapshot.selfIsLeader()).isTrue();
@@ -119,120 +100,120 @@ class DockerSwarmGatewayTest {
     }
 
     @Test
-    void theExplicitErrorIsNoLeader() {
-        answer("/info", 200, MANAGER_INFO.formatted("rpc error: The swarm does not have a leader."));
-        answer("/nodes", 500, "{\"message\":\"rpc error: The swarm does not have a leader. It's possible\"}\n");
+    void reportsNoLeaderOnExplicitError() {
+        docker.respond("/info", 200, MANAGER_INFO.formatted("rpc error: The swarm does not have a leader."));
+        docker.respond("/nodes", 500, "{\"message\":\"rpc error: The swarm does not have a leader. It's possible\"}\n");
         SwarmSnapshot snapshot = poll();
         assertThat(snapshot.state()).isEqualTo(SwarmState.NO_LEADER);
         assertThat(snapshot.managers()).extracting(Manager::id).containsExactly("m2", "m1");
     }
 
     @Test
-    void theNodesAreNotAskedWhenTheInfoHasAlreadyWaitedForThem() {
-        answer(
+    void skipsNodeListAfterInfoExceededDeadline() {
+        docker.respond(
                 "/info",
                 200,
                 MANAGER_INFO.formatted("rpc error: code = DeadlineExceeded desc = context deadline exceeded"));
-        answer("/nodes", 200, NODES);
+        docker.respond("/nodes", 200, NODES);
         assertThat(poll().state()).isEqualTo(SwarmState.ELECTING);
-        assertThat(requests).hasSize(1);
+        assertThat(docker.requests()).hasSize(1);
     }
 
     @Test
-    void aNodeInNoSwarmIsAskedOnce() {
-        answer("/info", 200, "{\"Swarm\":{\"NodeID\":\"\",\"LocalNodeState\":\"inactive\",\"RemoteManagers\":null}}");
+    void skipsNodeListOutsideSwarm() {
+        docker.respond(
+                "/info", 200, "{\"Swarm\":{\"NodeID\":\"\",\"LocalNodeState\":\"inactive\",\"RemoteManagers\":null}}");
         assertThat(poll().state()).isEqualTo(SwarmState.INACTIVE);
-        assertThat(requests).containsExactly("GET /info ");
+        assertThat(docker.requests()).containsExactly("GET /info ");
     }
 
     @Test
-    void whatIsNoEngineIsNotUnderstood() {
-        answer("/info", 200, "<html>hello</html>");
+    void reportsResponsesOfOtherServersAsNotUnderstood() {
+        docker.respond("/info", 200, "<html>hello</html>");
         assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
-        server.removeContext("/info");
-        answer("/info", 200, "{}");
+        docker.respond("/info", 200, "{}");
         assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
-        server.removeContext("/info");
-        answer("/info", 200, "");
+        docker.respond("/info", 200, "");
         assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
-        server.removeContext("/info");
-        answer("/info", 404, "page not found");
+        docker.respond("/info", 404, "page not found");
         assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
         assertThat(poll().detail()).contains("404").contains("page not found");
     }
 
     @Test
-    void anEngineThatAcceptsAndSaysNothingDoesNotAnswer() throws IOException {
-        try (ServerSocket mute = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-            DockerSwarmGateway asked = new DockerSwarmGateway(
-                    new EngineClient(URI.create("tcp://127.0.0.1:" + mute.getLocalPort())),
+    void timesOutIfDockerAcceptsButNeverResponds() throws IOException {
+        try (ServerSocket unresponsive = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            DockerSwarmGateway brokenGateway = new DockerSwarmGateway(
+                    new EngineClient(URI.create("tcp://127.0.0.1:" + unresponsive.getLocalPort())),
                     Duration.ofMillis(300),
                     StaleLeaderDetector.unchecked());
-            assertThat(SwarmClassifier.classify(asked.observe(), 0).fault()).isEqualTo(ConnectionFault.NO_ANSWER);
+            assertThat(SwarmClassifier.classify(brokenGateway.observe(), 0).fault())
+                    .isEqualTo(ConnectionFault.NO_ANSWER);
         }
     }
 
     @Test
-    void anEngineThatHangsUpIsNotRunningOrNotUnderstoodButNeverAState() throws Exception {
-        try (ServerSocket rude = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-            DockerSwarmGateway asked =
-                    new DockerSwarmGateway(new EngineClient(URI.create("tcp://127.0.0.1:" + rude.getLocalPort())));
+    void reportsDockerDownIfConnectionIsClosedAtOnce() throws Exception {
+        try (ServerSocket closingServer = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            DockerSwarmGateway brokenGateway = new DockerSwarmGateway(
+                    new EngineClient(URI.create("tcp://127.0.0.1:" + closingServer.getLocalPort())));
             Thread.ofVirtual().start(() -> {
-                while (!rude.isClosed()) {
+                while (!closingServer.isClosed()) {
                     try {
-                        rude.accept().close();
+                        closingServer.accept().close();
                     } catch (IOException e) {
                         return;
                     }
                 }
             });
-            assertThat(SwarmClassifier.classify(asked.observe(), 0).state()).isEqualTo(SwarmState.DOCKER_DOWN);
+            assertThat(SwarmClassifier.classify(brokenGateway.observe(), 0).state())
+                    .isEqualTo(SwarmState.DOCKER_DOWN);
         }
     }
 
     @Test
-    void aClosedPortIsNotRunning() {
-        server.stop(0);
+    void reportsClosedPortAsNotRunning() {
+        docker.stop();
         assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_RUNNING);
     }
 
     @Test
-    void aMissingSocketIsNotRunning() {
-        DockerSwarmGateway asked =
+    void reportsMissingSocketAsNotRunning() {
+        DockerSwarmGateway brokenGateway =
                 new DockerSwarmGateway(new EngineClient(URI.create("unix://" + directory.resolve("docker.sock"))));
-        SwarmSnapshot snapshot = SwarmClassifier.classify(asked.observe(), 0);
+        SwarmSnapshot snapshot = SwarmClassifier.classify(brokenGateway.observe(), 0);
         assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
     }
 
     @Test
-    void aSocketThatNobodyListensOnIsNotRunning() throws IOException {
+    void reportsSocketWithoutListenerAsNotRunning() throws IOException {
         Path socket = directory.resolve("docker.sock");
         try (ServerSocketChannel dead = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             dead.bind(UnixDomainSocketAddress.of(socket));
         }
-        DockerSwarmGateway asked = new DockerSwarmGateway(new EngineClient(URI.create("unix://" + socket)));
-        SwarmSnapshot snapshot = SwarmClassifier.classify(asked.observe(), 0);
+        DockerSwarmGateway brokenGateway = new DockerSwarmGateway(new EngineClient(URI.create("unix://" + socket)));
+        SwarmSnapshot snapshot = SwarmClassifier.classify(brokenGateway.observe(), 0);
         assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
     }
 
     @Test
-    void aForceCarriesAllThatMustStayAsItIs() {
-        answer("/swarm/init", 200, "\"m1\"");
+    void repeatsPortsAndCaRotationCounterInForce() {
+        docker.respond("/swarm/init", 200, "\"m1\"");
         ApiReply<String> reply = gateway.forceNewCluster(new ForceRequest(
                 InetAddress.ofLiteral("10.0.0.1"), 4377, new ClusterFacts("c1", false, 4790, null, 2)));
         assertThat(reply).isEqualTo(new ApiReply.Ok<>("the engine answered 200, node m1"));
-        assertThat(requests)
+        assertThat(docker.requests())
                 .containsExactly(
                         "POST /swarm/init {\"ListenAddr\":\"0.0.0.0:4377\",\"AdvertiseAddr\":\"10.0.0.1:4377\","
                                 + "\"ForceNewCluster\":true,\"DataPathPort\":4790,\"Spec\":{\"CAConfig\":{\"ForceRotate\":2}}}");
     }
 
     @Test
-    void aRefusedForceSaysWhy() {
-        answer("/swarm/init", 503, "{\"message\":\"Swarm is encrypted\"}");
+    void returnsDockerErrorOfRefusedIpv6Force() {
+        docker.respond("/swarm/init", 503, "{\"message\":\"Swarm is encrypted\"}");
         assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("fd00::1"), 2377, null)))
                 .isEqualTo(new ApiReply.Refused<>(503, "Swarm is encrypted"));
-        assertThat(requests.getFirst())
+        assertThat(docker.requests().getFirst())
                 .contains("[0:0:0:0:0:0:0:0]:2377")
                 .contains("[fd00:0:0:0:0:0:0:1]:2377")
                 .doesNotContain("DataPath");

@@ -6,26 +6,31 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A real dockerd in a network namespace of its own, removed again by {@link #close}. */
+/**
+ * A test fixture that runs a real {@code dockerd} in a network namespace, with its own data directory.
+ * {@link #close} stops the daemon and deletes the directory.
+ */
 final class Engine implements AutoCloseable {
 
     private final String namespace;
     private final Path directory;
     private final Process process;
-    private final Thread atExit;
+    private final Thread shutdownHook;
 
     private Engine(String namespace, Path directory, Process process) {
         this.namespace = namespace;
         this.directory = directory;
         this.process = process;
-        this.atExit = new Thread(process::destroy);
-        // Also when the tests are interrupted.
-        Runtime.getRuntime().addShutdownHook(atExit);
+        this.shutdownHook = new Thread(process::destroy);
+        // Stop the daemon even if the test run is aborted.
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
+    /** Returns whether this machine has the privileges and programs that the fixture needs. */
     static boolean canRun() {
         return "root".equals(System.getProperty("user.name"))
                 && isOnPath("dockerd")
@@ -34,7 +39,10 @@ final class Engine implements AutoCloseable {
                 && succeeds("unshare", "--net", "true");
     }
 
-    /** Starts one; the namespace must exist. Nothing of the host's own engine is touched. */
+    /**
+     * Starts a daemon in an existing network namespace. A private {@code /run} isolates it from the host's own
+     * Docker.
+     */
     static Engine start(String namespace, Path directory, String... options) throws IOException {
         Files.createDirectories(directory);
         Process process = new ProcessBuilder(
@@ -68,7 +76,7 @@ final class Engine implements AutoCloseable {
         return Files.readString(directory.resolve("log"));
     }
 
-    /** Runs a docker command against this engine and returns what it prints. */
+    /** Runs the {@code docker} CLI against this daemon and returns the output. */
     String docker(String... arguments) throws IOException, InterruptedException {
         String[] command = new String[arguments.length + 3];
         command[0] = "docker";
@@ -78,9 +86,9 @@ final class Engine implements AutoCloseable {
         return run(command);
     }
 
-    /** Ends it; what it had stays. */
+    /** Stops the daemon and keeps its data. */
     void stop() {
-        Runtime.getRuntime().removeShutdownHook(atExit);
+        Runtime.getRuntime().removeShutdownHook(shutdownHook);
         process.destroy();
         try {
             if (!process.waitFor(20, TimeUnit.SECONDS)) {
@@ -95,9 +103,9 @@ final class Engine implements AutoCloseable {
     @Override
     public void close() throws IOException {
         stop();
-        // Its mounts were in its own mount namespace and ended with it.
+        // Nothing needs unmounting, because the daemon's mount namespace ended with it.
         try (var files = Files.walk(directory)) {
-            for (Path file : files.sorted(java.util.Comparator.reverseOrder()).toList()) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);
             }
         }
@@ -105,9 +113,10 @@ final class Engine implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "engine in " + namespace;
+        return "dockerd in " + namespace;
     }
 
+    /** Runs a command on the host and returns its output. Throws if the exit status is not zero. */
     static String run(String... command) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -131,6 +140,6 @@ final class Engine implements AutoCloseable {
 
     private static boolean isOnPath(String program) {
         return List.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)).stream()
-                .anyMatch(d -> Files.isExecutable(Path.of(d.isEmpty() ? "." : d, program)));
+                .anyMatch(folder -> Files.isExecutable(Path.of(folder.isEmpty() ? "." : folder, program)));
     }
 }

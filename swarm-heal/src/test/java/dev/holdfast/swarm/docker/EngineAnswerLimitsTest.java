@@ -3,7 +3,6 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.Swarms;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
@@ -15,8 +14,6 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.URI;
@@ -43,38 +40,31 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An engine, or what answers in its place, can't take more memory than there is. */
+/**
+ * Tests that huge, slow, malformed or unfamiliar responses from Docker neither exhaust the agent's memory nor
+ * get misread.
+ */
 @Timeout(60)
 class EngineAnswerLimitsTest {
-    private HttpServer server;
+    private StubDockerServer docker;
     private DockerApi api;
 
     @BeforeEach
     void start() throws IOException {
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.start();
-        api = new DockerApi(
-                new EngineClient(
-                        URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())),
-                Duration.ofSeconds(20));
+        docker = new StubDockerServer();
+        api = new DockerApi(docker.client(), Duration.ofSeconds(20));
     }
 
     @AfterEach
     void stop() {
-        server.stop(0);
+        docker.stop();
     }
 
     private void serve(int status, String body) {
-        byte[] bytes = body.getBytes(StandardCharsets.US_ASCII);
-        server.createContext("/", exchange -> {
-            try (exchange) {
-                exchange.sendResponseHeaders(status, bytes.length);
-                exchange.getResponseBody().write(bytes);
-            }
-        });
+        docker.respond("/", status, body);
     }
 
-    private void assertTooLong() {
+    private void assertResponseTooLarge() {
         assertThat(api.list("/tasks", JsonNode.class, JsonNode::size))
                 .isInstanceOfSatisfying(ApiReply.Failed.class, failed -> {
                     assertThat(failed.fault()).isEqualTo(ConnectionFault.TOO_LARGE);
@@ -83,20 +73,20 @@ class EngineAnswerLimitsTest {
     }
 
     @Test
-    void oneMadeOfBracketsIsRefused() {
+    void rejectsListWithTooManyElements() {
         serve(200, "[" + "[],".repeat(400_000) + "[]]");
-        assertTooLong();
+        assertResponseTooLarge();
     }
 
     @Test
-    void oneElementMadeOfBracketsIsRefused() {
+    void rejectsElementWithTooManyTokens() {
         serve(200, "[[" + "[],".repeat(400_000) + "[]]]");
-        assertTooLong();
+        assertResponseTooLarge();
     }
 
     @Test
-    void oneThatTakesTooLongToReadIsNoSilence() {
-        server.createContext("/tasks", exchange -> {
+    void reportsUnfinishedResponseAsTooLarge() {
+        docker.handle("/tasks", exchange -> {
             exchange.sendResponseHeaders(200, 0);
             exchange.getResponseBody().write('[');
             exchange.getResponseBody().flush();
@@ -104,21 +94,21 @@ class EngineAnswerLimitsTest {
         // The first call loads the client's classes.
         api.containers();
         api = new DockerApi(api.client(), Duration.ofSeconds(2));
-        assertTooLong();
+        assertResponseTooLarge();
     }
 
     @Test
-    void tooManyNodesAreNoLostLeader() {
+    void doesNotMistakeOversizedNodeListForLostLeader() {
         serve(200, "[" + "{},".repeat(DockerApi.MAX_ELEMENTS) + "{}]");
         EngineReplies replies = new EngineReplies(Swarms.noLeader(3).info(), DockerSwarmGateway.nodes(api, ""));
-        SwarmSnapshot seen = SwarmClassifier.classify(replies, 0);
-        assertThat(seen.state()).isNotEqualTo(SwarmState.NO_LEADER);
-        assertThat(seen.detail()).contains("too large");
+        SwarmSnapshot snapshot = SwarmClassifier.classify(replies, 0);
+        assertThat(snapshot.state()).isNotEqualTo(SwarmState.NO_LEADER);
+        assertThat(snapshot.detail()).contains("too large");
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # labels, made of,   in each name, in each value
+            # labels, text,      repeats in name, repeats in value
             1,        x,         5000000,      1
             1,        x,         1,            30000000
             1,        \\u003c,   20000,        20000
@@ -126,9 +116,9 @@ class EngineAnswerLimitsTest {
             300000,   x,         1,            1
             1000,     x,         10000,        10000
             """)
-    void hugeLabelsHideNeitherTheirContainerNorTheNext(int count, String part, int inName, int inValue) {
+    void readsAllContainersDespiteHugeLabels(int count, String part, int nameRepeats, int valueRepeats) {
         String labels = IntStream.range(0, count)
-                .mapToObj(i -> "\"" + i + part.repeat(inName) + "\":\"" + part.repeat(inValue) + "\",")
+                .mapToObj(i -> "\"" + i + part.repeat(nameRepeats) + "\":\"" + part.repeat(valueRepeats) + "\",")
                 .collect(Collectors.joining());
         serve(200, """
                 [{"Labels":{%s"com.docker.swarm.task.id":"t1"},"Id":"c1"},{"Id":"c2"}]""".formatted(labels));
@@ -139,12 +129,12 @@ class EngineAnswerLimitsTest {
     }
 
     @Test
-    void aSpecIsSentBackWhole() {
+    void writesSpecBackWithoutTruncation() {
         String spec = "{\"Labels\":{\"%1$s\":\"%1$s\",\"z\":\"\"},\"Future\":18446744073709551615}"
                 .formatted("x".repeat(300_000));
         serve(200, "{\"Version\":{\"Index\":7},\"Spec\":" + spec + "}");
         AtomicReference<String> sent = new AtomicReference<>();
-        server.createContext("/nodes/n1/update", exchange -> {
+        docker.handle("/nodes/n1/update", exchange -> {
             try (exchange) {
                 sent.set(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
                 exchange.sendResponseHeaders(200, -1);
@@ -158,7 +148,7 @@ class EngineAnswerLimitsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"[{}", "[{},", "[{\"Id\":\"c", "[null]", "{}", "[{\"Id\":{\"secret\":1}}]", "[secret]"})
-    void aBrokenListIsNotTakenForAShortOne(String list) {
+    void rejectsMalformedListWithoutQuotingIt(String list) {
         serve(200, list);
         assertThat(api.containers().text())
                 .startsWith(ConnectionFault.NOT_UNDERSTOOD.label())
@@ -166,16 +156,17 @@ class EngineAnswerLimitsTest {
     }
 
     @Test
-    void callsThatHangHoldUpNoOtherAndLeaveNoConnection(@TempDir Path folder) throws IOException {
-        try (ServerSocketChannel engine = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
-            engine.bind(UnixDomainSocketAddress.of(folder.resolve("s")));
-            DockerApi patient = new DockerApi(
-                    new EngineClient(URI.create("unix://" + engine.getLocalAddress())), Duration.ofHours(1));
+    void runsHangingRequestsConcurrentlyAndClosesThemOnInterrupt(@TempDir Path folder) throws IOException {
+        try (ServerSocketChannel hangingDaemon = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            hangingDaemon.bind(UnixDomainSocketAddress.of(folder.resolve("s")));
+            DockerApi longTimeoutApi = new DockerApi(
+                    new EngineClient(URI.create("unix://" + hangingDaemon.getLocalAddress())), Duration.ofHours(1));
             Map<Thread, SocketChannel> calls = new HashMap<>();
             for (int i = 0; i < 30; i++) {
-                calls.put(Thread.ofVirtual().start(patient::containers), engine.accept());
+                calls.put(Thread.ofVirtual().start(longTimeoutApi::containers), hangingDaemon.accept());
             }
             calls.keySet().forEach(Thread::interrupt);
+            // Reading ends only when the client has closed the connection.
             for (SocketChannel call : calls.values()) {
                 try (InputStream request = Channels.newInputStream(call)) {
                     request.readAllBytes();
@@ -186,20 +177,18 @@ class EngineAnswerLimitsTest {
         }
     }
 
-    /** A large Swarm whose ended tasks are too many is watched all the same. */
     @Test
-    void whereTheHistoryIsTooLongWhatRunsIsRead() {
-        server.createContext("/", exchange -> {
-            boolean wantedAlone = exchange.getRequestURI().toString().contains("desired-state");
-            byte[] bytes = (wantedAlone ? "[{\"ID\": \"t1\"}]" : "[" + "{},".repeat(DockerApi.MAX_ELEMENTS) + "{}]")
+    void omitsEndedTasksIfTaskHistoryIsTooLarge() {
+        docker.handle("/", exchange -> {
+            boolean filtered = exchange.getRequestURI().toString().contains("desired-state");
+            byte[] bytes = (filtered ? "[{\"ID\": \"t1\"}]" : "[" + "{},".repeat(DockerApi.MAX_ELEMENTS) + "{}]")
                     .getBytes(StandardCharsets.US_ASCII);
             try (exchange) {
                 exchange.sendResponseHeaders(200, bytes.length);
                 exchange.getResponseBody().write(bytes);
             }
         });
-        DockerServiceGateway gateway = new DockerServiceGateway(new EngineClient(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
+        DockerServiceGateway gateway = new DockerServiceGateway(docker.client());
         assertThat(gateway.tasks())
                 .isInstanceOfSatisfying(
                         ApiReply.Ok.class,
@@ -209,7 +198,7 @@ class EngineAnswerLimitsTest {
     }
 
     @Test
-    void whatTheModelDoesNotKnowBreaksNoList() {
+    void toleratesUnknownFieldsAndEnumValues() {
         serve(200, """
                 [{"ID":"x","Future":{"A":[1]},"DesiredState":"running","Status":{"State":"dozing"},"UpdateStatus":{"State":"pondering"},
                   "AssignedGenericResources":[{"NamedResourceSpec":{"Kind":"gpu","Value":"0"}}],"ManagerStatus":{"Reachability":"far"},
@@ -224,7 +213,7 @@ class EngineAnswerLimitsTest {
     }
 
     @Test
-    void ofALongFailureThePartThatFitsALineIsKept() {
+    void truncatesLongErrorMessages() {
         serve(500, "{\"message\": \"" + "x".repeat(1 << 20) + "\"}");
         assertThat(api.list("/tasks", JsonNode.class, JsonNode::size))
                 .isInstanceOfSatisfying(

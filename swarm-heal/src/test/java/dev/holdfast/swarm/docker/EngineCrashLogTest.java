@@ -10,15 +10,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests how {@link EngineCrashLog} finds the cause of a crash in the Docker daemon's log. */
 class EngineCrashLogTest {
 
-    /** Docker 20.10.24 with an old backup of its data, as it comes. */
+    /** The line that Docker 20.10.24 logs when it starts from an outdated backup of its data. */
     private static final String PANIC =
             "time=\"2026-12-18T16:50:46.888194954Z\" level=panic msg=\"tocommit(54) is out of range [lastIndex(23)]."
                     + " Was the raft log corrupted, truncated, or lost?\" module=raft node.id=oipiym92nwksfxrglfw9n4ej9";
 
     @Test
-    void theEndOfAnEngineIsToldAndNoOlderOne() {
+    void reportsCrashOnlyIfNoStartOrStopFollows() {
         assertThat(EngineCrashLog.findCrashLine(
                         "starting up\n" + PANIC + "\npanic: (*logrus.Entry) 0xc00083d0a0\n\ngoroutine 7 [running]:\n"))
                 .isEqualTo(PANIC);
@@ -31,20 +32,20 @@ class EngineCrashLogTest {
         assertThat(EngineCrashLog.findCrashLine("")).isEmpty();
     }
 
-    /** The first is how Docker 28 ends, the second needs {@code "log-format": "json"}. */
+    /** The first line is from Docker 28, and the second from a daemon with {@code "log-format": "json"}. */
     @ParameterizedTest
     @ValueSource(
             strings = {
                 "failed to start cluster component: could not find local IP address",
                 "{\"level\":\"panic\",\"msg\":\"tocommit(54) is out of range [lastIndex(23)]\"}"
             })
-    void newerEnginesEndWithOtherLines(String line) {
+    void recognisesCrashLinesOfNewerVersions(String line) {
         assertThat(EngineCrashLog.findCrashLine("starting up\n" + line + "\n")).isEqualTo(line);
     }
 
-    /** As Docker 20.10.24 ends when a length in the log is wrong. */
+    /** Docker 20.10.24 crashes like this when a length field in the Raft log is corrupt. */
     @Test
-    void aPanicOverTheLogOfRaftIsKnownByItsCalls() {
+    void recognisesCorruptRaftLogByStackTrace() {
         assertThat(EngineCrashLog.findCrashLine("""
             panic: runtime error: makeslice: len out of range
 
@@ -56,7 +57,7 @@ class EngineCrashLogTest {
     }
 
     @Test
-    void nobodyWaitsForIt() {
+    void readsLogInBackgroundAndToleratesMissingCommand() {
         EngineCrashLog log = new EngineCrashLog(List.of("sh", "-c", "cat <<'END'\n" + PANIC + "\nEND"));
         Awaitility.await()
                 .atMost(Duration.ofSeconds(60))

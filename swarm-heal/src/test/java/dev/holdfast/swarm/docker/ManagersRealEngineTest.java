@@ -62,7 +62,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The rules for managers on real engines. Needs root and dockerd. */
+/**
+ * Tests with two real Docker daemons that a manager rejoins the Swarm after it was excluded by a force
+ * ({@code docker swarm init --force-new-cluster}). In each test, host 2 is disconnected while host 1 forces, and
+ * the agent of host 2 must then leave and join again. The tests require root and {@code dockerd}.
+ */
 @Timeout(600)
 class ManagersRealEngineTest {
 
@@ -73,11 +77,11 @@ class ManagersRealEngineTest {
     Path directory;
 
     @BeforeEach
-    void needsEngines() {
+    void assumeDockerAvailable() {
         assumeTrue(Engine.canRun(), "needs root, dockerd, ip, nsenter and network namespaces");
     }
 
-    /** The loop beside an engine that is MASTER. */
+    /** A running healer for one daemon, which considers itself the VRRP MASTER. */
     private record Agent(Reconciler loop, AtomicReference<World> latest, ExecutorService threads)
             implements AutoCloseable {
         Collection<Plan> plans() {
@@ -96,15 +100,18 @@ class ManagersRealEngineTest {
         }
     }
 
-    /** Runs fast, so that a grace of two minutes takes half a minute. Evenly: an agent whose latest look is old is not believed. */
+    /**
+     * A clock that runs four times as fast, to shorten grace periods. It does not jump, because that would make the
+     * latest poll look stale.
+     */
     private static final class FastClock implements HealClock {
         private static final HealClock REAL = HealClock.system();
-        private static final int TIMES = 4;
+        private static final int SPEEDUP = 4;
         private final long start = REAL.nanos();
 
         @Override
         public long nanos() {
-            return start + (REAL.nanos() - start) * TIMES;
+            return start + (REAL.nanos() - start) * SPEEDUP;
         }
 
         @Override
@@ -114,32 +121,33 @@ class ManagersRealEngineTest {
 
         @Override
         public void sleep(long nanos) throws InterruptedException {
-            REAL.sleep(nanos / TIMES);
+            REAL.sleep(nanos / SPEEDUP);
         }
     }
 
     private HealClock clock = HealClock.system();
 
     private static SwarmConfig withForcedRejoin() {
-        HealConfig usual = CONFIG.heal();
+        HealConfig defaults = CONFIG.heal();
         HealConfig heal = new HealConfig(
-                usual.mode(),
-                usual.hold(),
-                usual.witnesses(),
-                usual.backoffMin(),
-                usual.backoffMax(),
-                usual.bootGrace(),
-                usual.patience(),
-                usual.restartEngine(),
+                defaults.mode(),
+                defaults.hold(),
+                defaults.witnesses(),
+                defaults.backoffMin(),
+                defaults.backoffMax(),
+                defaults.bootGrace(),
+                defaults.patience(),
+                defaults.restartEngine(),
                 RejoinMode.FORCE);
         return new SwarmConfig(true, CONFIG.dockerHost(), null, heal, Set.of());
     }
 
-    private Agent agent(Engine engine, int number, Peers peers) {
-        EngineClient client = new EngineClient(engine.uri());
+    private Agent startAgent(Engine daemon, int number, Peers peers) {
+        EngineClient client = new EngineClient(daemon.uri());
         DockerSwarmGateway gateway = new DockerSwarmGateway(client);
         ExecutorService threads = Executors.newCachedThreadPool();
-        // From the root namespace nobody here can be reached, and nothing is to be forced.
+        // The probes are fakes, because the hosts are unreachable from the test's namespace. They report all managers
+        // as alive, so that the agent never forces by itself.
         Ports ports = new Ports(
                 gateway,
                 new DockerServiceGateway(client),
@@ -166,31 +174,31 @@ class ManagersRealEngineTest {
         return new Agent(loop, latest, threads);
     }
 
-    private static void awaitPoll(Cluster cluster, int number, Predicate<SwarmSnapshot> wanted) {
+    private static void awaitPoll(Cluster cluster, int number, Predicate<SwarmSnapshot> condition) {
         await().atMost(Duration.ofSeconds(90))
                 .pollInterval(Duration.ofMillis(500))
                 .untilAsserted(() -> {
-                    SwarmSnapshot seen = cluster.poll(number);
-                    assertThat(wanted.test(seen))
-                            .as("%s %s", seen, cluster.engine(number).log())
+                    SwarmSnapshot snapshot = cluster.poll(number);
+                    assertThat(condition.test(snapshot))
+                            .as("%s %s", snapshot, cluster.engine(number).log())
                             .isTrue();
                 });
     }
 
-    private static long managers(SwarmSnapshot seen) {
-        return seen.managers().stream()
+    private static long countReachableManagers(SwarmSnapshot snapshot) {
+        return snapshot.managers().stream()
                 .filter(manager -> manager.reachability().equals("reachable"))
                 .count();
     }
 
-    private static void awaitPlan(Agent agent, Predicate<Plan> wanted) {
+    private static void awaitPlan(Agent agent, Predicate<Plan> condition) {
         await().atMost(Duration.ofSeconds(90))
                 .pollInterval(Duration.ofMillis(200))
-                .untilAsserted(() -> assertThat(agent.plans()).anyMatch(wanted));
+                .untilAsserted(() -> assertThat(agent.plans()).anyMatch(condition));
     }
 
-    /** One of the two agents of a test in one process, as the other one hears and asks it. */
-    private Peers peer(String name, Supplier<Agent> other, StateVersion lineage) {
+    /** Returns an in-process connection to the other agent, whose reports carry the given state version. */
+    private Peers peer(String name, Supplier<Agent> other, StateVersion version) {
         return new Peers() {
             @Override
             public Hosts hosts() {
@@ -205,12 +213,12 @@ class ManagersRealEngineTest {
 
             @Override
             public Optional<AgentReport> report(String agent, Duration within) {
-                // No agent has made these forces, so the test says which copy is newer.
+                // The test forces through the CLI, which increments no epoch, so it must supply the version itself.
                 return Optional.ofNullable(other.get())
-                        .map(there -> there.latest().get())
+                        .map(peerAgent -> peerAgent.latest().get())
                         .map(world -> {
                             ObjectNode report = StateFolder.JSON.valueToTree(OwnReport.of(name, world));
-                            return StateFolder.JSON.convertValue(report.putPOJO("lineage", lineage), AgentReport.class);
+                            return StateFolder.JSON.convertValue(report.putPOJO("lineage", version), AgentReport.class);
                         });
             }
 
@@ -221,7 +229,7 @@ class ManagersRealEngineTest {
         };
     }
 
-    /** The agents of the first two hosts, each of which hears and asks the other one. */
+    /** The connected agents of hosts 1 and 2. */
     private record Pair(Agent one, Agent two) implements AutoCloseable {
         @Override
         public void close() {
@@ -230,17 +238,18 @@ class ManagersRealEngineTest {
         }
     }
 
-    private Pair pair(Cluster cluster, StateVersion ofOne, StateVersion ofTwo) {
+    private Pair startConnectedAgents(Cluster cluster, StateVersion versionOfOne, StateVersion versionOfTwo) {
         AtomicReference<Agent> first = new AtomicReference<>();
         AtomicReference<Agent> second = new AtomicReference<>();
-        first.set(agent(cluster.engine(1), 1, peer("two", second::get, ofTwo)));
-        second.set(agent(cluster.engine(2), 2, peer("one", first::get, ofOne)));
+        first.set(startAgent(cluster.engine(1), 1, peer("two", second::get, versionOfTwo)));
+        second.set(startAgent(cluster.engine(2), 2, peer("one", first::get, versionOfOne)));
         return new Pair(first.get(), second.get());
     }
 
-    private static String ofTwoManagers(Cluster cluster) throws IOException, InterruptedException {
-        awaitPoll(cluster, 1, seen -> seen.state() == SwarmState.INACTIVE);
-        awaitPoll(cluster, 2, seen -> seen.state() == SwarmState.INACTIVE);
+    /** Creates a Swarm in which both hosts are managers, and returns the node id of host 2. */
+    private static String createTwoManagerSwarm(Cluster cluster) throws IOException, InterruptedException {
+        awaitPoll(cluster, 1, snapshot -> snapshot.state() == SwarmState.INACTIVE);
+        awaitPoll(cluster, 2, snapshot -> snapshot.state() == SwarmState.INACTIVE);
         cluster.engine(1).docker("swarm", "init", "--advertise-addr", Cluster.address(1));
         String token = cluster.engine(1).docker("swarm", "join-token", "-q", "manager");
         cluster.engine(2)
@@ -252,8 +261,8 @@ class ManagersRealEngineTest {
                         "--advertise-addr",
                         Cluster.address(2),
                         Cluster.address(1) + ":2377");
-        awaitPoll(cluster, 1, seen -> managers(seen) == 2);
-        awaitPoll(cluster, 2, seen -> managers(seen) == 2);
+        awaitPoll(cluster, 1, snapshot -> countReachableManagers(snapshot) == 2);
+        awaitPoll(cluster, 2, snapshot -> countReachableManagers(snapshot) == 2);
         return cluster.poll(2).nodeId();
     }
 
@@ -263,16 +272,22 @@ class ManagersRealEngineTest {
         awaitPoll(cluster, number, SwarmSnapshot::selfIsLeader);
     }
 
-    private void cutAndForceTheOther(Cluster cluster) throws IOException, InterruptedException {
+    private void disconnectSecondAndForceFirst(Cluster cluster) throws IOException, InterruptedException {
         cluster.cut(2);
-        awaitPoll(cluster, 1, seen -> managers(seen) < 2 || seen.state() != SwarmState.HAS_LEADER);
+        awaitPoll(
+                cluster,
+                1,
+                snapshot -> countReachableManagers(snapshot) < 2 || snapshot.state() != SwarmState.HAS_LEADER);
         force(cluster, 1);
     }
 
-    /** Both remember what the second is, then look away while something befalls it. */
-    private void remember(Cluster cluster, String second) {
-        try (Agent one = agent(cluster.engine(1), 1, NoPeers.NONE);
-                Agent two = agent(cluster.engine(2), 2, NoPeers.NONE)) {
+    /**
+     * Runs both agents until they have persisted the node id of host 2, and host 2 has saved the join tokens. Then
+     * stops them.
+     */
+    private void runAgentsUntilStateIsSaved(Cluster cluster, String secondNodeId) {
+        try (Agent one = startAgent(cluster.engine(1), 1, NoPeers.NONE);
+                Agent two = startAgent(cluster.engine(2), 2, NoPeers.NONE)) {
             awaitPlan(one, plan -> plan.reasonLabel().equals("as-it-should-be"));
             awaitPlan(two, plan -> plan.reasonLabel().equals("as-it-should-be"));
             await().atMost(Duration.ofMinutes(1))
@@ -283,69 +298,77 @@ class ManagersRealEngineTest {
             for (String file : List.of("state1/memory.json", "state2/memory.json")) {
                 await().atMost(Duration.ofMinutes(1))
                         .untilAsserted(() ->
-                                assertThat(directory.resolve(file)).content().contains(second));
+                                assertThat(directory.resolve(file)).content().contains(secondNodeId));
             }
         }
     }
 
-    private void awaitReturn(Cluster cluster, Pair agents, String former) {
-        awaitReturn(cluster, agents, former, List.of(Result.SUCCESS)::equals);
+    private void awaitRejoin(Cluster cluster, Pair agents, String formerNodeId) {
+        awaitRejoin(cluster, agents, formerNodeId, List.of(Result.SUCCESS)::equals);
     }
 
-    private void awaitReturn(Cluster cluster, Pair agents, String former, Predicate<List<? extends Result>> joins) {
+    private void awaitRejoin(
+            Cluster cluster, Pair agents, String formerNodeId, Predicate<List<? extends Result>> joinResults) {
         await().atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofSeconds(1))
-                .untilAsserted(() -> assertThat(managers(cluster.poll(1)))
+                .untilAsserted(() -> assertThat(countReachableManagers(cluster.poll(1)))
                         .as(
                                 "%s %s %s",
                                 agents.one().plans(),
                                 cluster.poll(2),
                                 agents.two().plans())
                         .isEqualTo(2));
-        // The others see it before the call that did it has been answered.
+        // The leader lists the new manager before the join request returns.
         await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(
-                        () -> assertThat(agents.two().results(Action.JOIN)).matches(joins));
+                        () -> assertThat(agents.two().results(Action.JOIN)).matches(joinResults));
         assertThat(agents.two().results(Action.LEAVE)).containsExactly(Result.SUCCESS);
         assertThat(directory.resolve("state2").resolve(Journal.FILE))
                 .content()
                 .contains("join")
                 .doesNotContain("SWMTKN");
-        assertThat(cluster.poll(2).nodeId()).isNotEqualTo(former);
+        assertThat(cluster.poll(2).nodeId()).isNotEqualTo(formerNodeId);
     }
 
-    /** Forced without it, and out of the list: its copy has no leader, so nobody can tell what it holds. Only an order gives it up. */
+    /**
+     * Without a leader, host 2 cannot list what it would lose by leaving. It therefore leaves only with
+     * {@code rejoin = force}.
+     */
     @Test
     @Tag("soak")
-    void anOldCopyWithoutALeaderIsKeptUntilItMayBeGivenUp() throws Exception {
+    void keepsLeaderlessStateUntilRejoinIsForced() throws Exception {
         clock = new FastClock();
         try (Cluster cluster = Cluster.start(2, directory)) {
-            String former = ofTwoManagers(cluster);
-            cluster.engine(2).docker("node", "update", "--availability", "drain", former);
-            remember(cluster, former);
-            cutAndForceTheOther(cluster);
-            // No demotion first: after a force the engine refuses to demote what raft does not have.
-            cluster.engine(1).docker("node", "rm", "--force", former);
+            String formerNodeId = createTwoManagerSwarm(cluster);
+            cluster.engine(2).docker("node", "update", "--availability", "drain", formerNodeId);
+            runAgentsUntilStateIsSaved(cluster, formerNodeId);
+            disconnectSecondAndForceFirst(cluster);
+            // The node is not demoted first, because after a force Docker refuses to demote a node that is not in
+            // Raft.
+            cluster.engine(1).docker("node", "rm", "--force", formerNodeId);
             cluster.mend(2);
-            try (Pair agents = pair(cluster, new StateVersion(1, 0), StateVersion.NONE)) {
+            try (Pair agents = startConnectedAgents(cluster, new StateVersion(1, 0), StateVersion.NONE)) {
                 Agent two = agents.two();
                 awaitPlan(two, plan -> plan.reasonLabel().equals("inventory-unknown"));
                 assertThat(two.results(Action.LEAVE)).isEmpty();
                 two.loop().tell(new Observation.Configured(withForcedRejoin()));
-                awaitReturn(cluster, agents, former);
-                // Its old entry is gone, so only the join itself can say that.
+                awaitRejoin(cluster, agents, formerNodeId);
+                // The old node entry is gone, so the join request itself must have restored the availability.
                 assertThat(cluster.poll(2).self().orElseThrow().availability()).isEqualTo("drain");
             }
         }
     }
 
-    /** A leave takes such a container off its network for good. */
-    private void startProxyOnOverlay(Engine engine) throws IOException, InterruptedException {
+    /**
+     * Starts a standalone container on an overlay network. Docker detaches such a container permanently when its
+     * node leaves.
+     */
+    private void startProxyOnOverlay(Engine daemon) throws IOException, InterruptedException {
         String image = directory.resolve("busybox.tar").toString();
         Engine.run("tar", "-C", "/bin", "-cf", image, "busybox");
-        engine.docker("import", image, "busybox");
-        engine.docker("network", "create", "--driver", "overlay", "--attachable", "web");
-        engine.docker(
+        daemon.docker("import", image, "busybox");
+        daemon.docker("network", "create", "--driver", "overlay", "--attachable", "web");
+        daemon.docker(
                 "run",
                 "--detach",
                 "--stop-signal=KILL",
@@ -358,36 +381,37 @@ class ManagersRealEngineTest {
                 "900");
     }
 
-    /** The leader lists it, raft does not take it in again: the way from the leader to it is closed. */
+    /** The leader lists host 2 as a manager, but cannot add it to Raft while a firewall blocks its Raft port. */
     @Test
     @Tag("soak")
-    void aManagerInLimboIsTakenInAnew() throws Exception {
+    void rejoinsManagerThatIsListedButNotInRaft() throws Exception {
         clock = new FastClock();
         try (Cluster cluster = Cluster.start(2, directory)) {
-            String former = ofTwoManagers(cluster);
-            remember(cluster, former);
-            cutAndForceTheOther(cluster);
+            String formerNodeId = createTwoManagerSwarm(cluster);
+            runAgentsUntilStateIsSaved(cluster, formerNodeId);
+            disconnectSecondAndForceFirst(cluster);
             String kept = cluster.engine(1).docker("network", "create", "--driver", "overlay", "kept");
             cluster.closeSwarmPort(2);
             cluster.mend(2);
-            try (Pair agents = pair(cluster, new StateVersion(1, 0), StateVersion.NONE)) {
+            try (Pair agents = startConnectedAgents(cluster, new StateVersion(1, 0), StateVersion.NONE)) {
                 Agent two = agents.two();
                 awaitPlan(
                         two,
                         plan -> plan.reasonLabel().equals("grace")
                                 && plan.explanation().contains("raft does not have it"));
-                // While the way is closed, neither the engine by itself nor a new join comes back.
+                // While the port is blocked, neither Docker's own retries nor a new join succeed.
                 awaitPlan(
                         two,
                         plan -> plan.reasonLabel().equals("backoff")
                                 && two.results(Action.JOIN).contains(Result.FAILURE));
                 cluster.openSwarmPort(2);
-                awaitReturn(
+                awaitRejoin(
                         cluster,
                         agents,
-                        former,
-                        joins -> Collections.frequency(joins, Result.SUCCESS) == 1 && joins.contains(Result.FAILURE));
-                // The entry that it had, and what the join that failed has left.
+                        formerNodeId,
+                        joinResults -> Collections.frequency(joinResults, Result.SUCCESS) == 1
+                                && joinResults.contains(Result.FAILURE));
+                // The agents remove the old node entry, and the entry that the failed join left.
                 await().atMost(Duration.ofMinutes(6))
                         .pollInterval(Duration.ofSeconds(2))
                         .untilAsserted(
@@ -398,21 +422,24 @@ class ManagersRealEngineTest {
         }
     }
 
-    /** Both sides were forced, the first after the second: the older copy stays as long as it has something of its own. */
+    /**
+     * Both hosts force, which splits the Swarm. Host 2 has the older state, but must not leave while it has an
+     * object that host 1 lacks.
+     */
     @Test
     @Tag("soak")
-    void aStaleForkComesBackOnceItHoldsNothingThatTheOtherLacks() throws Exception {
+    void rejoinsOlderSideOfSplitOnceNothingWouldBeLost() throws Exception {
         clock = new FastClock();
         try (Cluster cluster = Cluster.start(2, directory)) {
-            String former = ofTwoManagers(cluster);
+            String formerNodeId = createTwoManagerSwarm(cluster);
             startProxyOnOverlay(cluster.engine(2));
-            remember(cluster, former);
+            runAgentsUntilStateIsSaved(cluster, formerNodeId);
             cluster.cut(2);
             force(cluster, 2);
             force(cluster, 1);
             String extra = cluster.engine(2).docker("network", "create", "--driver", "overlay", "extra");
             cluster.mend(2);
-            try (Pair agents = pair(cluster, new StateVersion(2, 0), StateVersion.NONE)) {
+            try (Pair agents = startConnectedAgents(cluster, new StateVersion(2, 0), StateVersion.NONE)) {
                 Agent two = agents.two();
 
                 awaitPlan(
@@ -422,7 +449,7 @@ class ManagersRealEngineTest {
                 assertThat(cluster.engine(2).docker("network", "ls", "-q", "--no-trunc"))
                         .contains(extra);
                 cluster.engine(2).docker("network", "rm", "extra");
-                awaitReturn(cluster, agents, former);
+                awaitRejoin(cluster, agents, formerNodeId);
                 await().atMost(Duration.ofMinutes(1))
                         .ignoreExceptions()
                         .untilAsserted(() -> assertThat(cluster.engine(2)

@@ -14,8 +14,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests whether mounts are classified as local data, shared data or no data. The fake host has the mount table
+ * below and two existing volumes: {@code plain} on its own disk, and {@code external} on NFS.
+ */
 class MountsTest {
-    private String table = """
+    private String mountTable = """
             nas:/pi1 / nfs rw 0 0
             nas:/all /mnt/nas nfs4 rw 0 0
             /dev/sdb /mnt/nas/disk ext4 rw 0 0
@@ -28,15 +32,16 @@ class MountsTest {
             a:b /mnt/pool fuse.mergerfs rw 0 0
             """;
 
-    private Mounts mounts() throws IOException {
+    private Mounts classifier() throws IOException {
         ListVolumesResponse volumes = EngineJson.JSON.readValue("""
                 {"Volumes":[{"Name":"plain","Mountpoint":"/docker/volumes/plain/_data","Options":null},
                             {"Name":"external","Options":{"type":"nfs"}}]}""", ListVolumesResponse.class);
-        return new Mounts(MountTable.parse(table), volumes::getVolumes);
+        return new Mounts(MountTable.parse(mountTable), volumes::getVolumes);
     }
 
-    private DataLocation ofService(String label, String mount) throws IOException {
-        return mounts().of(EngineJson.JSON.readValue("""
+    /** Classifies a service with this value of the label {@code holdfast.data} and a mount with these JSON fields. */
+    private DataLocation classifyService(String label, String mount) throws IOException {
+        return classifier().of(EngineJson.JSON.readValue("""
                 {"Spec":{"Labels":{"holdfast.data":"%s"},"TaskTemplate":{"ContainerSpec":{"Mounts":[{%s}]}}}}
                 """.formatted(label, mount), EngineService.class));
     }
@@ -49,9 +54,9 @@ class MountsTest {
             NONE   | /var/run/docker.sock,/tmp/app.sock,/dev/net/tun,/run/dbus,/etc/localtime,/lib/modules
             NONE   | /,/tmp,/var/log/traefik,/var/lib/docker/,/var/lib/docker/volumes,/usr/bin/docker
             """)
-    void writableBindMounts(DataLocation expected, String paths) throws IOException {
+    void classifiesWritableBindMountByPath(DataLocation expected, String paths) throws IOException {
         for (String path : paths.split(",", -1)) {
-            assertThat(ofService("", "\"Type\":\"bind\",\"Source\":\"" + path + "\""))
+            assertThat(classifyService("", "\"Type\":\"bind\",\"Source\":\"" + path + "\""))
                     .as(path)
                     .isEqualTo(expected);
         }
@@ -59,6 +64,7 @@ class MountsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            # data | volume name      | driver            | driver options
             LOCAL  | db               | ''                | ''
             LOCAL  | db{{.Task.Slot}} | local             | ''
             NONE   | db{{.Task.ID}}   | ''                | ''
@@ -76,14 +82,16 @@ class MountsTest {
             LOCAL  | db               | local-persist     | "mountpoint":"/srv/db"
             SHARED | db               | local-persist     | "mountpoint":"/mnt/nas/db"
             """)
-    void volumes(DataLocation expected, String name, String driver, String options) throws IOException {
+    void classifiesVolumeByDriverAndOptions(DataLocation expected, String name, String driver, String options)
+            throws IOException {
         String mount = """
                 "Type":"volume","Source":"%s","VolumeOptions":{"DriverConfig":{"Name":"%s","Options":{%s}}}""".formatted(name, driver, options);
-        assertThat(ofService("", mount)).isEqualTo(expected);
+        assertThat(classifyService("", mount)).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            # data | label  | mount
             LOCAL | ''      | "Type":"volume","Source":"db","ReadOnly":true
             NONE  | ''      | "Type":"bind","Source":"/srv/conf","ReadOnly":true
             NONE  | movable | "Type":"bind","Source":"/srv/db"
@@ -97,20 +105,21 @@ class MountsTest {
             LOCAL | ''      | "Type":"future","Source":"db"
             LOCAL | ''      | "Source":"external"},{"Source":"db"
             """)
-    void otherMounts(DataLocation expected, String label, String mount) throws IOException {
-        assertThat(ofService(label, mount)).isEqualTo(expected);
+    void considersMountTypeTargetAndMovableLabel(DataLocation expected, String label, String mount) throws IOException {
+        assertThat(classifyService(label, mount)).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource({"/docker/volumes, SHARED", "/docker/volumes/db, SHARED", "/docker, LOCAL"})
-    void dockersOwnFolderOnANas(String mountPoint, DataLocation expected) throws IOException {
-        table = "nas:/a " + mountPoint + " nfs rw 0 0";
-        assertThat(ofService("", "\"Source\":\"db\"")).isEqualTo(expected);
+    void treatsVolumeFolderOnNasAsSharedButNotWholeDataRoot(String mountPoint, DataLocation expected)
+            throws IOException {
+        mountTable = "nas:/a " + mountPoint + " nfs rw 0 0";
+        assertThat(classifyService("", "\"Source\":\"db\"")).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            NONE   | "Name":"HEX","Driver":"local"
+            NONE   | "Name":"ANONYMOUS","Driver":"local"
             NONE   | "Name":"db.1.task7","Driver":"local"
             LOCAL  | "Name":"plain","Driver":"local"
             NONE   | "Name":"plain","Driver":"local","Destination":"/var/run"
@@ -120,10 +129,10 @@ class MountsTest {
             NONE   | "Source":"/srv/db","RW":false
             NONE   | "Type":"tmpfs","Source":"","RW":true
             """)
-    void runningContainers(DataLocation expected, String mount) throws IOException {
+    void classifiesMountsOfRunningContainer(DataLocation expected, String mount) throws IOException {
         String container = """
-                {"Labels":{"com.docker.swarm.task.id":"task7"},"Mounts":[{%s}]}""".formatted(mount.replace("HEX", "0f".repeat(32)));
-        assertThat(mounts().of(EngineJson.JSON.readValue(container, Container.class)))
+                {"Labels":{"com.docker.swarm.task.id":"task7"},"Mounts":[{%s}]}""".formatted(mount.replace("ANONYMOUS", "0f".repeat(32)));
+        assertThat(classifier().of(EngineJson.JSON.readValue(container, Container.class)))
                 .isEqualTo(expected);
     }
 
@@ -131,7 +140,7 @@ class MountsTest {
     void followsSymbolicLinks(@TempDir Path folder) throws IOException {
         Files.createSymbolicLink(folder.resolve("data"), Path.of("/mnt/nas"));
         Files.createSymbolicLink(folder.resolve("loop"), Path.of("loop"));
-        assertThat(MountTable.parse(table).isShared(folder + "/data/db")).isTrue();
-        assertThat(MountTable.parse(table).isShared(folder + "/loop/db")).isFalse();
+        assertThat(MountTable.parse(mountTable).isShared(folder + "/data/db")).isTrue();
+        assertThat(MountTable.parse(mountTable).isShared(folder + "/loop/db")).isFalse();
     }
 }

@@ -12,19 +12,36 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests {@link RaftLog} with hand-encoded files in etcd's write-ahead log format. */
 class RaftLogTest {
 
-    @TempDir
-    private Path data;
+    // The protobuf tags of fields 1 to 4, as varints or as byte strings.
+    private static final byte VARINT_1 = 0x08;
+    private static final byte VARINT_2 = 0x10;
+    private static final byte VARINT_3 = 0x18;
+    private static final byte BYTES_3 = 0x1a;
+    private static final byte BYTES_4 = 0x22;
 
-    private Path folder;
+    // A record has a type, a checksum and data. These two types hold no log entry.
+    private static final byte[] CRC_RECORD = {VARINT_1, 4, VARINT_2, 0};
+    private static final byte[] STATE_RECORD = {VARINT_1, 3, VARINT_2, 1, BYTES_3, 2, VARINT_1, 2};
+
+    // The number of zero bytes after the last frame of a file.
+    private static final int PREALLOCATED_TAIL = 4096;
+    private static final int TRUNCATED_TAIL = 3;
+
+    @TempDir
+    private Path dataRoot;
+
+    private Path walFolder;
 
     @BeforeEach
     void makeFolder() throws IOException {
-        folder = Files.createDirectories(data.resolve("swarm/raft/wal-v3-encrypted"));
+        walFolder = Files.createDirectories(dataRoot.resolve("swarm/raft/wal-v3-encrypted"));
     }
 
-    private static void frame(ByteArrayOutputStream log, byte[] record) {
+    /** Writes the 8-byte length header, the record, and padding to a multiple of 8 bytes. */
+    private static void writeFrame(ByteArrayOutputStream log, byte[] record) {
         int padding = Math.floorMod(-record.length, 8);
         long length = record.length | (padding == 0 ? 0 : (0x80L | padding) << 56);
         log.writeBytes(ByteBuffer.allocate(8)
@@ -35,48 +52,53 @@ class RaftLogTest {
         log.writeBytes(new byte[padding]);
     }
 
-    /** An entry of term 2 with {@code size} bytes that are nobody's business. */
-    private static byte[] entry(int index, int size) {
-        byte[] content = ByteBuffer.allocate(10 + size)
-                .put(new byte[] {0x08, 0, 0x10, 2, 0x18, (byte) ((index & 0x7f) | 0x80), (byte) (index >> 7), 0x22})
-                .put((byte) ((size & 0x7f) | 0x80))
-                .put((byte) (size >> 7))
-                .array();
-        return ByteBuffer.allocate(9 + content.length)
-                .put(new byte[] {0x08, 2, 0x10, (byte) 0xff, (byte) 0xff, 0x03, 0x1a})
-                .put((byte) ((content.length & 0x7f) | 0x80))
-                .put((byte) (content.length >> 7))
-                .put(content)
-                .array();
+    /** Encodes a record of type 2, whose data is a log entry: entry type, term, index and payload. */
+    private static byte[] entryRecord(int index, int payloadSize) {
+        ByteArrayOutputStream entry = new ByteArrayOutputStream();
+        entry.writeBytes(new byte[] {VARINT_1, 0, VARINT_2, 2});
+        entry.writeBytes(tagAndVarint(VARINT_3, index));
+        entry.writeBytes(tagAndVarint(BYTES_4, payloadSize));
+        entry.writeBytes(new byte[payloadSize]);
+
+        ByteArrayOutputStream record = new ByteArrayOutputStream();
+        record.writeBytes(new byte[] {VARINT_1, 2, VARINT_2, (byte) 0xff, (byte) 0xff, 0x03});
+        record.writeBytes(tagAndVarint(BYTES_3, entry.size()));
+        record.writeBytes(entry.toByteArray());
+        return record.toByteArray();
     }
 
-    private void write(String name, int last, boolean cutOff) throws IOException {
+    private static byte[] tagAndVarint(byte tag, int value) {
+        return new byte[] {tag, (byte) ((value & 0x7f) | 0x80), (byte) (value >> 7)};
+    }
+
+    private void writeLog(String name, int lastIndex, int tailBytes) throws IOException {
         ByteArrayOutputStream log = new ByteArrayOutputStream();
-        frame(log, new byte[] {0x08, 4, 0x10, 0});
-        for (int index = 1; index <= last; index++) {
-            frame(log, entry(index, index));
-            frame(log, new byte[] {0x08, 3, 0x10, 1, 0x1a, 2, 0x08, 2});
+        writeFrame(log, CRC_RECORD);
+        for (int index = 1; index <= lastIndex; index++) {
+            writeFrame(log, entryRecord(index, /* payloadSize= */ index));
+            writeFrame(log, STATE_RECORD);
         }
-        log.writeBytes(new byte[cutOff ? 3 : 4096]);
-        Files.write(folder.resolve(name), log.toByteArray());
+        log.writeBytes(new byte[tailBytes]);
+        Files.write(walFolder.resolve(name), log.toByteArray());
     }
 
     @Test
-    void theLastEntryOfTheNewestFileCounts() throws IOException {
-        write("0000000000000000-0000000000000000.wal", 100, false);
-        assertThat(new RaftLog().lastIndex(data)).isEqualTo(100);
-        write("0000000000000001-0000000000000065.wal", 300, true);
-        assertThat(new RaftLog().lastIndex(data)).isEqualTo(300);
+    void readsLastIndexFromNewestFileWithEntries() throws IOException {
+        writeLog("0000000000000000-0000000000000000.wal", 100, PREALLOCATED_TAIL);
+        assertThat(new RaftLog().lastIndex(dataRoot)).isEqualTo(100);
+        writeLog("0000000000000001-0000000000000065.wal", 300, TRUNCATED_TAIL);
+        assertThat(new RaftLog().lastIndex(dataRoot)).isEqualTo(300);
         // A new file begins without entries.
-        write("0000000000000002-000000000000012d.wal", 0, false);
-        assertThat(new RaftLog().lastIndex(data)).isEqualTo(300);
+        writeLog("0000000000000002-000000000000012d.wal", 0, PREALLOCATED_TAIL);
+        assertThat(new RaftLog().lastIndex(dataRoot)).isEqualTo(300);
     }
 
     @Test
-    void whatIsNotThereOrNotUnderstoodIsNotTold() throws IOException {
-        assertThat(new RaftLog().lastIndex(data)).isZero();
-        assertThat(new RaftLog().lastIndex(data.resolve("none"))).isZero();
-        Files.write(folder.resolve("0.wal"), new byte[] {4, 0, 0, 0, 0, 0, 0, 0, 0x08, 2, 0x10, 0});
-        assertThat(new RaftLog().lastIndex(data)).isZero();
+    void returnsZeroForMissingOrMalformedLog() throws IOException {
+        assertThat(new RaftLog().lastIndex(dataRoot)).isZero();
+        assertThat(new RaftLog().lastIndex(dataRoot.resolve("none"))).isZero();
+        byte[] entryRecordWithoutData = {4, 0, 0, 0, 0, 0, 0, 0, VARINT_1, 2, VARINT_2, 0};
+        Files.write(walFolder.resolve("0.wal"), entryRecordWithoutData);
+        assertThat(new RaftLog().lastIndex(dataRoot)).isZero();
     }
 }

@@ -14,14 +14,21 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The probes against real routes and firewall rules. The namespaces end with each test's process. Needs root. */
+/**
+ * Tests the manager and witness probes against real routes and firewall rules. Each test runs a shell script in
+ * temporary network namespaces, which requires root.
+ */
 @Timeout(60)
 class RealNetworkTest {
 
+    /**
+     * The prelude of every script. It connects this host (10.97.0.2) to a remote one (10.97.0.1), and defines two
+     * shell functions: {@code remote} runs a command on the remote host, and {@code probe} runs {@link ProbeMain}.
+     */
     private static final String TWO_HOSTS = """
         mount -t tmpfs tmpfs /run
         ip netns add other
-        there() { ip netns exec other "$@"; }
+        remote() { ip netns exec other "$@"; }
         ip link add eth0 type veth peer name eth0 netns other
         host() {
           $2 ip link set lo up
@@ -34,69 +41,69 @@ class RealNetworkTest {
           $2 nft 'add chain inet t in { type filter hook input priority 0; }'
           $2 nft 'add chain inet t out { type filter hook output priority 0; }'
         }
-        host 1 there
+        host 1 remote
         host 2
         classes=$1 main=$2
-        ask() { "$0" -XX:TieredStopAtLevel=1 -cp "$classes" "$main" "$@"; }
+        probe() { "$0" -XX:TieredStopAtLevel=1 -cp "$classes" "$main" "$@"; }
         """;
 
     @Test
-    void aRejectingFirewallHidesAManager() throws Exception {
+    void reportsManagerBehindRejectingFirewallAsHidden() throws Exception {
         assertThat(run("""
-            there nft add rule inet t in tcp dport 1 reject with icmpx admin-prohibited
-            there nft add rule inet t in tcp dport 2 reject with icmp host-prohibited
-            there nft add rule inet t in tcp dport 3 reject with icmpx no-route
+            remote nft add rule inet t in tcp dport 1 reject with icmpx admin-prohibited
+            remote nft add rule inet t in tcp dport 2 reject with icmp host-prohibited
+            remote nft add rule inet t in tcp dport 3 reject with icmpx no-route
             nft add rule inet t out tcp dport 4 reject with icmpx admin-prohibited
-            ask 10.97.0.1:1 10.97.0.1:2 10.97.0.1:3 10.97.0.1:4 '[fd97::1]:1' '[fd97::1]:3' '[fd97::1]:4'
+            probe 10.97.0.1:1 10.97.0.1:2 10.97.0.1:3 10.97.0.1:4 '[fd97::1]:1' '[fd97::1]:3' '[fd97::1]:4'
             """)).hasSize(7).containsOnly("HIDDEN");
     }
 
     @Test
-    void portUnreachableComesFromAFirewallToo() throws Exception {
+    void attributesIcmpPortUnreachableToFirewall() throws Exception {
         assertThat(run("""
-                there nft add rule inet t in tcp dport 1 reject
+                remote nft add rule inet t in tcp dport 1 reject
                 nft add rule inet t out tcp dport 2 reject
-                ask 10.97.0.1:1 10.97.0.1:2 '[fd97::1]:1' '[fd97::1]:2'
+                probe 10.97.0.1:1 10.97.0.1:2 '[fd97::1]:1' '[fd97::1]:2'
                 """)).hasSize(4).containsOnly("HIDDEN");
     }
 
     @Test
-    void overIpv6AProhibitionCountsWithoutAPing() throws Exception {
+    void detectsIpv6FirewallThatAlsoDropsPing() throws Exception {
         assertThat(run("""
-            there nft add rule inet t in icmpv6 type echo-request drop
-            there nft add rule inet t in meta l4proto tcp reject with icmpx admin-prohibited
-            ask fd97::1
+            remote nft add rule inet t in icmpv6 type echo-request drop
+            remote nft add rule inet t in meta l4proto tcp reject with icmpx admin-prohibited
+            probe fd97::1
             """)).containsExactly("HIDDEN");
     }
 
     @Test
-    void aStoppedEngineAndADeadHostAreSilent() throws Exception {
+    void reportsClosedPortAndDeadHostAsSilent() throws Exception {
         // The kernel gives up on a dead neighbour quickly here, and reports "no route to host" like a firewall.
         assertThat(run("""
             ip ntable change name arp_cache dev eth0 retrans 50
             ip ntable change name ndisc_cache dev eth0 retrans 50
-            ask 10.97.0.1 fd97::1 10.97.0.9 fd97::9
+            probe 10.97.0.1 fd97::1 10.97.0.9 fd97::9
             """)).hasSize(4).containsOnly("SILENT");
     }
 
     @Test
-    void aLinkLocalRouterIsAWitnessOnItsOwnInterface() throws Exception {
+    void acceptsLinkLocalGatewayOnlyOnSwarmInterface() throws Exception {
         // Docker's bridge has fe80::1 too, and a VLAN has the same link-local address as its parent.
         assertThat(run("""
             ip link add eth1 up type veth peer name eth2
             ip link set eth2 up
             for address in fe80::1 fe80::2 fd96::2; do ip addr add $address/64 dev eth1 nodad; done
             ip -6 route add default via fe80::1 dev eth0
-            ask gateway@fd97::2 gateway@fd96::2 gateway@10.97.0.2
-            there ip addr del fe80::1/64 dev eth0
-            ask gateway@fd97::2
+            probe gateway@fd97::2 gateway@fd96::2 gateway@10.97.0.2
+            remote ip addr del fe80::1/64 dev eth0
+            probe gateway@fd97::2
             ip addr add fe80::1/64 dev eth0 nodad
-            ask gateway@fd97::2
+            probe gateway@fd97::2
             """)).containsExactly("ANSWERED", "ELSEWHERE", "ABSENT", "SILENT", "SELF");
     }
 
     @Test
-    void aWitnessWithANameCountsOnlyOnTheSwarmsNetwork() throws Exception {
+    void acceptsNamedWitnessOnlyOnSwarmNetwork() throws Exception {
         assertThat(run("""
             ip link add eth1 up type veth peer name eth2
             ip addr add 10.96.0.2/24 dev eth1
@@ -104,13 +111,14 @@ class RealNetworkTest {
             printf '%s\\n' '10.97.0.1 nas' '10.97.0.2 me' >"$hosts"
             mount --bind "$hosts" /etc/hosts
             rm "$hosts"
-            there timeout 60 busybox nc -ll -p 22 -e true >/dev/null 2>&1 &
-            there timeout 20 sh -c 'until ss -Hltn | grep -q :22; do sleep 0.05; done'
-            ask tcp:nas:22@10.97.0.2 tcp:nas:22@10.96.0.2 tcp:me:22@10.97.0.2 tcp:nas:23@10.97.0.2
+            remote timeout 60 busybox nc -ll -p 22 -e true >/dev/null 2>&1 &
+            remote timeout 20 sh -c 'until ss -Hltn | grep -q :22; do sleep 0.05; done'
+            probe tcp:nas:22@10.97.0.2 tcp:nas:22@10.96.0.2 tcp:me:22@10.97.0.2 tcp:nas:23@10.97.0.2
             kill $(ip netns pids other)
             """)).containsExactly("ANSWERED", "ELSEWHERE", "SELF", "SILENT");
     }
 
+    /** Runs the script and returns the outcomes that its probes printed. */
     private static String[] run(String script) throws Exception {
         assumeTrue(Engine.canRun(), "needs root and network namespaces");
         return Engine.run(
@@ -122,16 +130,19 @@ class RealNetworkTest {
                         TWO_HOSTS + script,
                         System.getProperty("java.home") + "/bin/java",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
-                        Ask.class.getName())
+                        ProbeMain.class.getName())
                 .lines()
                 .filter(line -> line.matches("[A-Z]+"))
                 .toArray(String[]::new);
     }
 
-    /** Prints the outcome for each manager, or for {@code WITNESS@SWARM-ADDRESS}. */
-    static final class Ask {
+    /**
+     * Probes each argument and prints the outcome. An argument is a manager's endpoint or
+     * {@code WITNESS@SWARM-ADDRESS}.
+     */
+    static final class ProbeMain {
 
-        private Ask() {}
+        private ProbeMain() {}
 
         public static void main(String[] targets) {
             WitnessProbe witnesses = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), (_, _) -> false);

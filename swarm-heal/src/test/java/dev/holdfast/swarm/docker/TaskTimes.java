@@ -5,13 +5,17 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
 
-/** Lets a simulated engine correct the times of its tasks with the adapter's own code. */
+/**
+ * Exposes the package-private {@link DockerServiceGateway#inOrder} to the simulation, so that simulated tasks
+ * get the same correction of their timestamps as real ones.
+ */
 public final class TaskTimes {
     private TaskTimes() {}
 
-    public static <T> List<SwarmTask> inOrder(List<T> all, Function<T, Instant> created, Function<T, SwarmTask> task) {
-        return DockerServiceGateway.inOrder(all.stream()
-                .map(each -> new DockerServiceGateway.ListedTask(created.apply(each), task.apply(each)))
+    public static <T> List<SwarmTask> inOrder(
+            List<T> tasks, Function<T, Instant> creationTime, Function<T, SwarmTask> toTask) {
+        return DockerServiceGateway.inOrder(tasks.stream()
+                .map(task -> new DockerServiceGateway.ListedTask(creationTime.apply(task), toTask.apply(task)))
                 .toList());
     }
 }

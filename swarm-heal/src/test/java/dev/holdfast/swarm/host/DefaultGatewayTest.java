@@ -7,8 +7,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the parsing of {@code /proc/net/route} and {@code /proc/net/ipv6_route}. */
 class DefaultGatewayTest {
 
+    /** Default routes on wlan0 and eth0, two routes that are not default routes, and a reject route on eth2. */
     private static final String ROUTES = """
         Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT
         wlan0\t00000000\t0102000A\t0003\t0\t0\t600\t00000000\t0\t0\t0
@@ -19,7 +21,7 @@ class DefaultGatewayTest {
         """;
 
     @Test
-    void theGatewayWithTheLowestMetricIsTheDefault() {
+    void choosesDefaultRouteWithLowestMetric() {
         assertThat(DefaultGateway.ipv4Default(ROUTES))
                 .contains(new DefaultGateway.DefaultRoute("eth0", Swarms.ip("10.0.0.1")));
     }
@@ -33,13 +35,13 @@ class DefaultGatewayTest {
                 "eth0 00000000 XYZ 0003 0 0 0 00000000",
                 "eth0 00000000 0100000A zz 0 0 0 00000000"
             })
-    void withoutADefaultRouteThereIsNoGateway(String table) {
+    void findsNoGatewayWithoutValidDefaultRoute(String table) {
         assertThat(DefaultGateway.ipv4Default(table)).isEmpty();
         assertThat(DefaultGateway.ipv6Default(table)).isEmpty();
     }
 
     @Test
-    void anIpv6GatewayIsFoundUnlessItIsLinkLocalAndItsInterfaceIsGone() {
+    void findsIpv6GatewayUnlessLinkLocalOnMissingInterface() {
         String zeros = "0".repeat(32);
         String rest = " 00 " + zeros + " 00 %s 00000400 00000001 00000000 00000003 gone0\n";
         assertThat(DefaultGateway.ipv6Default(zeros + rest.formatted("fd000000000000000000000000000001")))

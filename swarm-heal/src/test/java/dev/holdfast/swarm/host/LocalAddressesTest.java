@@ -7,42 +7,32 @@ import java.net.InetAddress;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
+/** Tests how {@link LocalAddresses} finds the address that has replaced a former address of this host. */
 class LocalAddressesTest {
     @Test
-    void aVirtualAddressDoesNotReplaceALostOne() {
+    void neverChoosesVirtualAddressAsReplacement() {
         InetAddress vip = Swarms.ip("10.0.0.70");
         InetAddress leased = Swarms.ip("10.0.0.99");
-        LocalAddresses host = new LocalAddresses() {
-            @Override
-            public Set<InetAddress> current() {
-                return Set.of(vip, leased);
-            }
-
-            @Override
-            public Source sourceFor(InetAddress other) {
-                return new Source("eth0", vip);
-            }
-        };
+        LocalAddresses host = new FakeHost(Set.of(vip, leased), vip);
         assertThat(host.replacementFor(Swarms.ip("10.0.0.1"), Set.of(vip)))
                 .isEqualTo(new LocalAddresses.Source("eth0", leased));
     }
 
     @Test
-    void anAddressThatIsTranslatedOnItsWayWasNeverHere() {
-        InetAddress now = Swarms.ip("10.0.0.7");
-        LocalAddresses here = new LocalAddresses() {
-            @Override
-            public Set<InetAddress> current() {
-                return Set.of(now);
-            }
+    void findsNoReplacementForPresentOrNatAddress() {
+        InetAddress privateAddress = Swarms.ip("10.0.0.7");
+        LocalAddresses host = new FakeHost(Set.of(privateAddress), privateAddress);
+        assertThat(host.replacementFor(privateAddress)).isNull();
+        assertThat(host.replacementFor(Swarms.ip("203.0.113.7"))).isNull();
+        assertThat(host.replacementFor(Swarms.ip("192.168.1.7")))
+                .isEqualTo(new LocalAddresses.Source("eth0", privateAddress));
+    }
 
-            @Override
-            public Source sourceFor(InetAddress other) {
-                return new Source("eth0", now);
-            }
-        };
-        assertThat(here.replacementFor(now)).isNull();
-        assertThat(here.replacementFor(Swarms.ip("203.0.113.7"))).isNull();
-        assertThat(here.replacementFor(Swarms.ip("192.168.1.7"))).isEqualTo(new LocalAddresses.Source("eth0", now));
+    /** A host that routes everything over eth0 with one source address. */
+    private record FakeHost(Set<InetAddress> current, InetAddress source) implements LocalAddresses {
+        @Override
+        public Source sourceFor(InetAddress target) {
+            return new Source("eth0", source);
+        }
     }
 }

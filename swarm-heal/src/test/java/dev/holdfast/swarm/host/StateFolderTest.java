@@ -17,56 +17,63 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a disk or a crash has changed is not taken for true. */
+/**
+ * Tests that {@link StateFolder} restores saved state and rejects corrupt files. A {@link Rig} runs the healer
+ * against a fake Swarm to produce realistic state.
+ */
 class StateFolderTest {
 
     private static final String FILE = Reconciler.MEMORY_FILE;
 
     @Test
-    void theMemoryIsReadBack(@TempDir Path directory) throws IOException {
+    void restoresStateAfterRestart(@TempDir Path directory) throws IOException {
         Rig rig = new Rig(StateFolder.in(directory.resolve("deeper"))).run(60);
-        Memory memory = rig.loop.world().memory();
-        assertThat(memory.known().managers()).hasSize(2);
-        assertThat(rig.restart().loop.world().memory()).isEqualTo(memory);
+        Memory state = rig.loop.world().memory();
+        assertThat(state.known().managers()).hasSize(2);
+        assertThat(rig.restart().loop.world().memory()).isEqualTo(state);
         assertThat(directory.resolve("deeper").toFile().list()).containsOnly(FILE, Journal.FILE, "reserve");
     }
 
-    private static byte[] damaged(byte[] whole, Random random) {
-        byte[] content = whole.clone();
-        int at = random.nextInt(content.length);
-        int length = 1 + random.nextInt(content.length - at);
+    /**
+     * Returns a copy with a flipped bit, a replaced character, a zeroed range, an overwritten range or a missing
+     * end.
+     */
+    private static byte[] corrupt(byte[] original, Random random) {
+        byte[] content = original.clone();
+        int offset = random.nextInt(content.length);
+        int length = 1 + random.nextInt(content.length - offset);
         switch (random.nextInt(5)) {
-            case 0 -> content[at] ^= (byte) (1 << random.nextInt(8));
-            case 1 -> content[at] = (byte) (' ' + random.nextInt(95));
-            case 2 -> Arrays.fill(content, at, at + length, (byte) 0);
-            case 3 -> System.arraycopy(whole, 0, content, at, Math.min(length, whole.length - at));
-            default -> content = Arrays.copyOf(content, at);
+            case 0 -> content[offset] ^= (byte) (1 << random.nextInt(8));
+            case 1 -> content[offset] = (byte) (' ' + random.nextInt(95));
+            case 2 -> Arrays.fill(content, offset, offset + length, (byte) 0);
+            case 3 -> System.arraycopy(original, 0, content, offset, Math.min(length, original.length - offset));
+            default -> content = Arrays.copyOf(content, offset);
         }
         return content;
     }
 
     @Test
-    void aDamagedMemoryIsNeverTakenForTrue() throws IOException {
+    void neverLoadsCorruptedState() throws IOException {
         MemoryFiles folder = new MemoryFiles();
         Memory written = new Rig(folder).loop.world().memory();
-        byte[] whole = folder.read(FILE);
+        byte[] original = folder.read(FILE);
         Random random = new Random(1);
-        int refused = 0;
+        int rejected = 0;
         for (int i = 0; i < 5000; i++) {
-            folder.replace(FILE, damaged(whole, random));
+            folder.replace(FILE, corrupt(original, random));
             try {
                 assertThat(folder.load(FILE, Memory.class)).isEqualTo(written);
             } catch (IOException e) {
                 assertThat(e).hasMessage("memory.json is damaged: the checksum is wrong");
-                refused++;
+                rejected++;
             }
         }
-        assertThat(refused).isGreaterThan(4500);
+        assertThat(rejected).isGreaterThan(4500);
     }
 
-    /** An agent that waited for it, or that it took the memory of, would never start again. */
+    /** Blocking on a FIFO or loading a huge file would prevent the agent from ever starting. */
     @Test
-    void whatIsNoFileOfOursIsNeitherWaitedForNorReadWhole(@TempDir Path directory) throws Exception {
+    void rejectsFifoAndOversizedFile(@TempDir Path directory) throws Exception {
         StateFolder store = StateFolder.in(directory);
         Path file = directory.resolve("file");
         assertThat(new ProcessBuilder("mkfifo", file.toString()).start().waitFor())

@@ -5,15 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.Swarms;
 import org.junit.jupiter.api.Test;
 
+/** Smoke tests of {@link HostUptime} and {@link LocalAddresses} against the machine that runs the tests. */
 class ThisHostTest {
 
     @Test
-    void thisHostSaysWhenItBooted() {
+    void readsPositiveUptime() {
         assertThat(HostUptime.ofThisHost().sinceBoot()).isPositive();
     }
 
     @Test
-    void thisHostsAddressesContainLoopback() {
+    void listsLoopbackAddress() {
         assertThat(LocalAddresses.ofThisHost().current()).contains(Swarms.ip("127.0.0.1"));
     }
 }

@@ -12,10 +12,11 @@ import java.net.Socket;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
+/** Tests {@link TcpManagerProbe} against sockets on the loopback interface. */
 class ManagerProbeTest {
 
     @Test
-    void aListeningPortAnswersAndAClosedOneDoesNot() throws IOException {
+    void distinguishesOpenFromClosedPort() throws IOException {
         ManagerProbe probe = new TcpManagerProbe();
         int port;
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
@@ -26,7 +27,7 @@ class ManagerProbeTest {
     }
 
     @Test
-    void whatListensHereIsKnownWithoutAConnection() throws IOException {
+    void findsLocalListenerWithoutConnecting() throws IOException {
         ManagerProbe probe = new TcpManagerProbe();
         int port;
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
@@ -37,7 +38,7 @@ class ManagerProbeTest {
     }
 
     @Test
-    void aRefusedConnectionIsNoHiddenManager() throws IOException {
+    void doesNotMistakeRefusedConnectionForFirewall() throws IOException {
         int port;
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             port = server.getLocalPort();
@@ -49,7 +50,7 @@ class ManagerProbeTest {
     }
 
     @Test
-    void theListeningProgramSeesNoProbe() throws Exception {
+    void staysInvisibleToListeningServer() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"))) {
             Endpoint port = new Endpoint("127.0.0.1", server.getLocalPort());
             TcpManagerProbe probe = new TcpManagerProbe();
@@ -57,6 +58,7 @@ class ManagerProbeTest {
             assertThat(probe.answersWithin(port, Duration.ofSeconds(5))).isTrue();
             assertThat(probe.ask(port)).isEqualTo(Reach.ANSWERS);
 
+            // The first connection that the server accepts is the real client's, not one of the probes.
             try (Socket client = new Socket(server.getInetAddress(), server.getLocalPort());
                     Socket first = server.accept()) {
                 assertThat(first.getPort()).isEqualTo(client.getLocalPort());

@@ -23,31 +23,34 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node knows its own Swarm. */
+/**
+ * Tests {@link SwarmCa#verifyManager} against a local TLS server. The certificates are generated with
+ * {@code keytool}, and have Swarm's subject format: node id, role and cluster id.
+ */
 class SwarmCaTest {
     private static final String PASSWORD = "changeit";
-    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     static Path folder;
 
     private static KeyStore keys;
-    private static SwarmCa own;
+    private static SwarmCa swarmCa;
 
     @BeforeAll
-    static void certificates() throws Exception {
-        keytool("ca", "CN=swarm-ca", "-ext", "bc:c=ca:true");
-        keytool("stranger", "CN=swarm-ca", "-ext", "bc:c=ca:true");
-        keytool("manager", "CN=n2,OU=swarm-manager,O=c1", "-signer", "ca");
-        keytool("worker", "CN=n3,OU=swarm-worker,O=c1", "-signer", "ca");
-        keytool("foreign", "CN=n2,OU=swarm-manager,O=c1", "-signer", "stranger");
-        // A worker has a key and a certificate as well, but may sign nothing with them.
-        keytool("made-up", "CN=n2,OU=swarm-manager,O=c1", "-signer", "worker");
+    static void generateCertificates() throws Exception {
+        generateKeyPair("ca", "CN=swarm-ca", "-ext", "bc:c=ca:true");
+        generateKeyPair("stranger", "CN=swarm-ca", "-ext", "bc:c=ca:true");
+        generateKeyPair("manager", "CN=n2,OU=swarm-manager,O=c1", "-signer", "ca");
+        generateKeyPair("worker", "CN=n3,OU=swarm-worker,O=c1", "-signer", "ca");
+        generateKeyPair("foreign", "CN=n2,OU=swarm-manager,O=c1", "-signer", "stranger");
+        // A worker also has a key and a certificate, but is not allowed to sign other certificates.
+        generateKeyPair("made-up", "CN=n2,OU=swarm-manager,O=c1", "-signer", "worker");
         keys = KeyStore.getInstance("PKCS12");
         try (InputStream in = Files.newInputStream(folder.resolve("keys"))) {
             keys.load(in, PASSWORD.toCharArray());
         }
-        own = authority("c1");
+        swarmCa = authority("c1");
     }
 
     private static SwarmCa authority(String cluster) throws Exception {
@@ -56,7 +59,7 @@ class SwarmCaTest {
         return new SwarmCa(cluster, "-----BEGIN CERTIFICATE-----\n" + body + "\n-----END CERTIFICATE-----\n");
     }
 
-    private static void keytool(String alias, String name, String... more) throws Exception {
+    private static void generateKeyPair(String alias, String name, String... extraOptions) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
                 "-J-XX:TieredStopAtLevel=1",
@@ -76,21 +79,23 @@ class SwarmCaTest {
                 alias,
                 "-dname",
                 name));
-        command.addAll(List.of(more));
+        command.addAll(List.of(extraOptions));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        ByteArrayOutputStream said = new ByteArrayOutputStream();
-        process.getInputStream().transferTo(said);
-        assertThat(process.waitFor()).as(said.toString(StandardCharsets.UTF_8)).isZero();
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        process.getInputStream().transferTo(output);
+        assertThat(process.waitFor())
+                .as(output.toString(StandardCharsets.UTF_8))
+                .isZero();
     }
 
-    /** Whether a manager with that certificate is taken for one of the Swarm. */
-    private static boolean proves(SwarmCa swarm, String alias, String ownNodeId) throws Exception {
-        KeyStore one = KeyStore.getInstance("PKCS12");
-        one.load(null, null);
+    /** Starts a TLS server with the certificate of that alias, and returns whether it is verified as a manager. */
+    private static boolean isVerified(SwarmCa swarm, String alias, String ownNodeId) throws Exception {
+        KeyStore serverKeys = KeyStore.getInstance("PKCS12");
+        serverKeys.load(null, null);
         char[] password = PASSWORD.toCharArray();
-        one.setKeyEntry(alias, keys.getKey(alias, password), password, keys.getCertificateChain(alias));
+        serverKeys.setKeyEntry(alias, keys.getKey(alias, password), password, keys.getCertificateChain(alias));
         KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        factory.init(one, password);
+        factory.init(serverKeys, password);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(factory.getKeyManagers(), null, null);
         try (ServerSocket server =
@@ -99,28 +104,31 @@ class SwarmCaTest {
                 try (SSLSocket socket = (SSLSocket) server.accept()) {
                     socket.startHandshake();
                 } catch (IOException e) {
-                    // The client did not like it.
+                    // The client rejected the certificate.
                 }
             });
-            return swarm.verifyManager(new Endpoint("127.0.0.1", server.getLocalPort()), ownNodeId, LONG);
+            return swarm.verifyManager(new Endpoint("127.0.0.1", server.getLocalPort()), ownNodeId, TIMEOUT);
         }
     }
 
     @Test
-    void onlyAManagerOfTheSameSwarmProvesIt() throws Exception {
-        assertThat(proves(own, "manager", "n1")).isTrue();
-        assertThat(proves(own, "manager", "n2")).as("led back to itself").isFalse();
-        assertThat(proves(authority("c2"), "manager", "n1")).isFalse();
+    void acceptsOnlyOtherManagersOfSameSwarm() throws Exception {
+        assertThat(isVerified(swarmCa, "manager", "n1")).isTrue();
+        assertThat(isVerified(swarmCa, "manager", "n2"))
+                .as("this node's own certificate")
+                .isFalse();
+        assertThat(isVerified(authority("c2"), "manager", "n1")).isFalse();
         for (String alias : List.of("worker", "foreign", "made-up")) {
-            assertThat(proves(own, alias, "n1")).as(alias).isFalse();
+            assertThat(isVerified(swarmCa, alias, "n1")).as(alias).isFalse();
         }
     }
 
     @Test
-    void whoeverSaysNothingProvesNothing() throws Exception {
-        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Endpoint manager = new Endpoint("127.0.0.1", silent.getLocalPort());
-            assertThat(own.verifyManager(manager, "n1", Duration.ofMillis(200))).isFalse();
+    void rejectsServerThatNeverCompletesHandshake() throws Exception {
+        try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Endpoint manager = new Endpoint("127.0.0.1", unresponsive.getLocalPort());
+            assertThat(swarmCa.verifyManager(manager, "n1", Duration.ofMillis(200)))
+                    .isFalse();
         }
     }
 }

@@ -8,14 +8,22 @@ import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link NetworkWitnessProbe}, which checks this host's connectivity by probing an outside host (a
+ * witness). ARP is faked.
+ */
 class WitnessProbeTest {
+    private static final BiPredicate<InetAddress, Duration> ARP_SUCCEEDS = (_, _) -> true;
+    private static final BiPredicate<InetAddress, Duration> ARP_FAILS = (_, _) -> false;
 
     @Test
-    void thisHostIsNoWitness() {
-        WitnessProbe probe = new NetworkWitnessProbe(() -> Set.of(Swarms.ip("10.0.0.1")), (address, timeout) -> true);
+    void acceptsNeighbourButNotOwnAddressAsWitness() {
+        WitnessProbe probe = new NetworkWitnessProbe(() -> Set.of(Swarms.ip("10.0.0.1")), ARP_SUCCEEDS);
         assertThat(probe.ask(new Witness.Host(Swarms.ip("10.0.0.1")), null).outcome())
                 .isEqualTo(Witness.Outcome.SELF);
         assertThat(probe.ask(new Witness.Tcp(new Endpoint("127.0.0.1", 1)), null)
@@ -30,33 +38,33 @@ class WitnessProbeTest {
     }
 
     @Test
-    void aNameForThisHostIsNoWitnessEither() throws Exception {
+    void rejectsNameThatResolvesToThisHost() throws Exception {
         try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getByName("localhost"))) {
             Witness witness = new Witness.Tcp(new Endpoint("localhost", service.getLocalPort()));
-            assertThat(new NetworkWitnessProbe(Set::of, (_, _) -> true)
+            assertThat(new NetworkWitnessProbe(Set::of, ARP_SUCCEEDS)
                             .ask(witness, null)
                             .outcome())
                     .isEqualTo(Witness.Outcome.SELF);
         }
     }
 
-    /** Loopback and another address of this machine: two interfaces, of which one says nothing of the other. */
+    /** The Swarm's address is on loopback here, and the witness is not routed over that interface. */
     @Test
-    void aWitnessProvesSomethingAboutItsOwnNetworkAlone() {
+    void rejectsWitnessOnAnotherInterfaceThanSwarm() {
         assertThat(NetworkWitnessProbe.leadsTo(Swarms.ip("127.0.0.2"), Swarms.ip("127.0.0.1")))
                 .isTrue();
         assertThat(NetworkWitnessProbe.leadsTo(Swarms.ip("127.0.0.2"), Swarms.ip("192.0.2.1")))
                 .isFalse();
-        WitnessProbe probe = new NetworkWitnessProbe(Set::of, (address, timeout) -> true);
+        WitnessProbe probe = new NetworkWitnessProbe(Set::of, ARP_SUCCEEDS);
         assertThat(probe.ask(new Witness.Host(Swarms.ip("240.0.0.1")), Swarms.ip("127.0.0.1"))
                         .outcome())
                 .isEqualTo(Witness.Outcome.ELSEWHERE);
     }
 
     @Test
-    void aSilentAddressIsSilent() {
+    void reportsUnreachableWitness() {
         // Class E (RFC 1112): no host has such an address.
-        WitnessProbe probe = new NetworkWitnessProbe(Set::of, (_, _) -> false);
+        WitnessProbe probe = new NetworkWitnessProbe(Set::of, ARP_FAILS);
         assertThat(probe.ask(new Witness.Host(Swarms.ip("240.0.0.1")), null).outcome())
                 .isEqualTo(Witness.Outcome.SILENT);
     }

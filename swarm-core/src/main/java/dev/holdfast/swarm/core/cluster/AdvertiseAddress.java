@@ -7,24 +7,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The address that a force would advertise. Check it before the call: the engine stops the node before it validates the
- * address, so a bad one leaves the node stuck.
+ * The result of choosing the {@code --advertise-addr} for a force
+ * ({@code docker swarm init --force-new-cluster}). Holdfast validates the address first, because Docker stops
+ * the node before its own validation, and a bad address then leaves the node stuck.
  */
 public sealed interface AdvertiseAddress {
 
-    /** A local address that stays on this host. */
+    /** An address of this host that is safe to advertise. */
     record Usable(InetAddress address) implements AdvertiseAddress {}
 
-    /** There is no usable address; a force would do harm. */
+    /** No address is safe to advertise, so the force must not be sent. */
     record Unusable(Reason reason, String detail) implements AdvertiseAddress {}
 
     /**
-     * Chooses and checks the address. Pure.
+     * Chooses the address to advertise and validates it.
      *
-     * @param configured {@code advertise-address}, or null to take what the Swarm knows
-     * @param nodeAddress the address the Swarm knows this node by, empty if none
-     * @param local this host's addresses, virtual ones included
-     * @param vips addresses that move between hosts
+     * @param configured the setting {@code swarm.advertise-address}, which takes precedence
+     * @param nodeAddress the address under which the Swarm lists this node
+     * @param local all addresses of this host, including virtual ones
+     * @param vips the virtual addresses, which move between hosts and must never be advertised
      */
     static AdvertiseAddress choose(
             @Nullable InetAddress configured, String nodeAddress, Set<InetAddress> local, Set<InetAddress> vips) {
@@ -51,7 +52,7 @@ public sealed interface AdvertiseAddress {
         return new Usable(address);
     }
 
-    /** {@return the parsed IP address, or null if the text is not one} */
+    /** Parses an IP address without a DNS lookup. The result is empty if the text is not an IP literal. */
     static @Nullable InetAddress literal(String text) {
         try {
             return text.isEmpty() ? null : InetAddress.ofLiteral(text);

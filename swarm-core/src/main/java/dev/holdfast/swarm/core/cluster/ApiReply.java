@@ -3,25 +3,25 @@ package dev.holdfast.swarm.core.cluster;
 import java.util.function.Function;
 
 /**
- * The result of one request to the engine's API. Failures are values here, since each kind of failure means something
- * different for healing.
+ * The result of one request to the Docker API. Failures are values instead of exceptions, because healing treats
+ * an error response, a timeout and a stopped daemon differently.
  *
- * @param <T> the body of a successful answer
+ * @param <T> the parsed body of a successful response
  */
 public sealed interface ApiReply<T> {
 
-    /** A 2xx answer. */
+    /** Docker responded with a 2xx status. */
     record Ok<T>(T value) implements ApiReply<T> {}
 
     /**
-     * The engine answered with an error.
+     * Docker responded with an error.
      *
      * @param status the HTTP status, 300 to 599
-     * @param message the engine's error message
+     * @param message Docker's error message
      */
     record Refused<T>(int status, String message) implements ApiReply<T> {}
 
-    /** The engine gave no usable answer. */
+    /** No usable response arrived. */
     record Failed<T>(ConnectionFault fault, String detail) implements ApiReply<T> {}
 
     /** The request was not sent. */
@@ -31,7 +31,7 @@ public sealed interface ApiReply<T> {
         }
     }
 
-    /** {@return the result of {@code next} on success, otherwise the same failure} */
+    /** Applies {@code next} to a successful value. A failure is passed through unchanged. */
     default <R> ApiReply<R> then(Function<T, ApiReply<R>> next) {
         return switch (this) {
             case Ok<T>(T value) -> next.apply(value);
@@ -41,12 +41,12 @@ public sealed interface ApiReply<T> {
         };
     }
 
-    /** {@return the converted value on success, otherwise the same failure} */
+    /** Converts a successful value. A failure is passed through unchanged. */
     default <R> ApiReply<R> map(Function<T, R> convert) {
         return then(value -> new Ok<>(convert.apply(value)));
     }
 
-    /** {@return the answer as text} */
+    /** Describes the value or the failure, for logs and messages. */
     default String text() {
         return switch (this) {
             case Ok<T>(T value) -> String.valueOf(value);

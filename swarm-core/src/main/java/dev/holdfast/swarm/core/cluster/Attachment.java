@@ -2,5 +2,12 @@ package dev.holdfast.swarm.core.cluster;
 
 import java.util.List;
 
-/** A running container outside of services on an attachable network of the Swarm, both by name, and its other names there. */
+/**
+ * The connection of a running standalone container to an attachable Swarm network. Docker drops such connections
+ * when the node leaves the Swarm, so Holdfast records them and restores them after a rejoin.
+ *
+ * @param container the container's name
+ * @param network the network's name
+ * @param aliases the container's DNS aliases on that network
+ */
 public record Attachment(String container, String network, List<String> aliases) {}

@@ -1,17 +1,18 @@
 package dev.holdfast.swarm.core.cluster;
 
 /**
- * The result of one check from a client's view.
+ * The result of one check of whether the Swarm's services work for their clients. Failed checks appear in the
+ * status, and some of them trigger a repair.
  *
- * @param service the name of the service, or of a container outside of services; empty if it is about none
- * @param nodeId empty if it is about no single node
- * @param text for people only
+ * @param service the name of the checked service or standalone container, if the check concerns one
+ * @param nodeId the checked node, if the check concerns a single node
+ * @param text a description for operators; no decision may depend on it
  */
 public record CheckResult(Kind kind, String service, String nodeId, State state, String text) {
 
     /** What is checked. */
     public enum Kind {
-        /** Whether the engine lists the services and their tasks. */
+        /** Whether Docker lists the services and their tasks. */
         LIST,
         /** Whether the leader lists a node as ready. */
         NODE,
@@ -19,23 +20,23 @@ public record CheckResult(Kind kind, String service, String nodeId, State state,
         TASKS,
         /** A service publishes a port, but its tasks have completed or fit on no node. */
         PORT_WITHOUT_TASK,
-        /** Whether this node's overlay network answers. Without it no name resolves and no task starts. */
+        /** Whether this node's overlay network responds. Without it, no name resolves and no task starts. */
         NETWORK,
         /** Whether the overlay networks connect the nodes: their ports, their gossip and the load balancers. */
         OVERLAY,
         /** Whether a published port answers on a node that should serve it. */
         PORT,
-        /** Whether a local container is not paused, and is on its networks. */
+        /** Whether a local container is unpaused and attached to its networks. */
         CONTAINER
     }
 
-    /** How it ended. */
+    /** The outcome of a check. */
     public enum State {
         GOOD,
         FAILED,
-        /** A new leader has not heard a node yet. */
+        /** A newly elected leader has not yet received a heartbeat from a node. */
         NOT_KNOWN_YET,
-        /** It could not be tried. That is no fault. */
+        /** The check could not be run, which does not count as a failure. */
         NOT_CHECKED;
 
         public static State of(boolean good) {
@@ -55,17 +56,17 @@ public record CheckResult(Kind kind, String service, String nodeId, State state,
         return new CheckResult(kind, "", "", State.NOT_CHECKED, "not checked: " + text);
     }
 
-    /** {@return whether nothing speaks against whole services} */
+    /** Returns whether the check passed or was skipped. */
     public boolean good() {
         return state == State.GOOD || state == State.NOT_CHECKED;
     }
 
-    /** {@return whether it is about the number of a service's tasks} */
+    /** Returns whether the check concerns the number of running tasks of a service. */
     public boolean countsTasks() {
         return kind == Kind.TASKS || kind == Kind.PORT_WITHOUT_TASK;
     }
 
-    /** {@return whether it is about the way to the tasks, which Swarm does not mend} */
+    /** Returns whether the check concerns the network path to the tasks, which Swarm does not repair by itself. */
     public boolean concernsReach() {
         return !countsTasks() && kind != Kind.NODE && kind != Kind.LIST;
     }

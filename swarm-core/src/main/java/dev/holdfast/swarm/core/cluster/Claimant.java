@@ -6,15 +6,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A running container with the label {@value #LABEL}.
+ * A local container that claims virtual IP addresses with the label {@value #LABEL}. Holdfast moves each claimed
+ * address to a host where such a container can serve it.
  *
- * @param service the name of its Swarm service, else of its Compose service, else of its image
- * @param taskId empty outside a Swarm
- * @param label the label's value, as written
- * @param inherited whether the label comes from the image, whose author must not be able to take an address
- * @param created in seconds since 1970
- * @param isolated whether clients can reach it only through its bindings, unlike on the host's or the ingress network
- * @param bindings its published ports, lowest first
+ * @param service the name of the container's Swarm service, or else of its Compose service or its image
+ * @param taskId the Swarm task id; empty for a standalone container
+ * @param label the label's raw value, a comma-separated list of addresses
+ * @param inherited whether the label comes from the image, whose author must not be able to claim an address
+ * @param created the container's creation time, in seconds since the Unix epoch
+ * @param isolated whether clients can reach the container only through its bindings; false on the host network
+ *     and the ingress network
+ * @param bindings the published ports, in ascending order
  */
 public record Claimant(
         String service,
@@ -25,28 +27,28 @@ public record Claimant(
         long created,
         boolean isolated,
         List<Binding> bindings) {
-    /** Names the addresses that a container wants. */
+    /** The container label that lists the claimed addresses. */
     public static final String LABEL = "holdfast.address";
 
     /** How well a container can serve an address, from best to worst. */
     public enum State {
-        /** It is healthy, or has no health check. */
+        /** The container is healthy or has no health check. */
         READY,
-        /** Its health check has no result yet. */
+        /** The health check has no result yet. */
         STARTING,
         UNHEALTHY,
-        /** It has been told to stop, or Docker no longer answers. */
+        /** The container has received its stop signal, or Docker no longer responds. */
         STOPPING,
-        /** Its main port is published on another address. */
+        /** The container's main port is published on another address than the claimed one. */
         MISBOUND,
-        /** It is paused, waits for a restart, or does not exist. */
+        /** The container is paused, is waiting for a restart, or does not exist. */
         DOWN;
 
         public boolean isBetterThan(State other) {
             return compareTo(other) < 0;
         }
 
-        /** {@return the worse of the two states} */
+        /** Returns the worse of this state and {@code limit}. */
         public State atBest(State limit) {
             return isBetterThan(limit) ? limit : this;
         }
@@ -60,26 +62,35 @@ public record Claimant(
         }
     }
 
-    /** {@return whether clients can reach any of its ports at the address} */
+    /** Returns whether clients can reach any port of the container at the address. */
     public boolean isReachableAt(InetAddress address) {
         return !isolated || bindings.stream().anyMatch(binding -> binding.covers(address));
     }
 
     /**
-     * {@return its main port, if clients cannot reach that at the address} The main port is the lowest, apart from those
-     * on loopback. A container that publishes on the address itself has chosen its ports, so none is missing.
+     * Returns the container's main port if clients cannot reach that port at the address. The main port is the
+     * lowest one that is not bound to loopback. If the container publishes any port explicitly on the address, its
+     * ports are taken as deliberate and the result is empty.
      */
     public Optional<Integer> mainPortMissingAt(InetAddress address) {
-        return bindings.stream()
+        if (bindings.stream().anyMatch(binding -> binding.host().equals(address))) {
+            return Optional.empty();
+        }
+        Optional<Integer> mainPort = bindings.stream()
                 .filter(binding -> !binding.host().isLoopbackAddress())
                 .map(Binding::port)
-                .findFirst()
-                .filter(main -> bindings.stream()
-                        .noneMatch(binding ->
-                                binding.host().equals(address) || (binding.port() == main && binding.covers(address))));
+                .findFirst();
+        return mainPort.filter(port -> !isPublishedAt(address, port));
     }
 
-    /** {@return the TCP ports that other hosts can probe, whether or not this host holds the address} */
+    private boolean isPublishedAt(InetAddress address, int port) {
+        return bindings.stream().anyMatch(binding -> binding.port() == port && binding.covers(address));
+    }
+
+    /**
+     * Returns the TCP ports on the wildcard address. Other hosts can probe them even while this host does not hold
+     * the claimed address.
+     */
     public List<Integer> probedPorts() {
         return bindings.stream()
                 .filter(binding -> binding.tcp() && binding.host().isAnyLocalAddress())
@@ -87,7 +98,10 @@ public record Claimant(
                 .toList();
     }
 
-    /** {@return the addresses in a label, as {@link InetAddress#getHostAddress} writes them; other words stay as they are} */
+    /**
+     * Splits a label value into addresses in the format of {@link InetAddress#getHostAddress}. Invalid items are
+     * returned unchanged.
+     */
     public static List<String> addressesIn(String label) {
         return Stream.of(label.split(",", -1))
                 .map(String::strip)

@@ -3,14 +3,17 @@ package dev.holdfast.swarm.core.cluster;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Swarm settings that a force needs. They are saved, because the engine reports them only with a leader.
+ * The Swarm-wide settings that a force ({@code docker swarm init --force-new-cluster}) depends on. Holdfast
+ * persists them, because Docker reports them only while the Swarm has a leader.
  *
  * @param id the cluster id
- * @param autolock whether managers are locked with a key: force-new-cluster fails on such a swarm and removes the node from it
- * @param dataPathPort UDP port of the overlay traffic, 0 if the engine does not say; an init that does not repeat it
- *     resets it to the default
- * @param trustRoot the certificate of the swarm's CA, PEM; null if the engine does not say
- * @param forceRotate the counter that {@code docker swarm ca --rotate} raises; an init that does not repeat it rotates the CA again
+ * @param autolock whether managers are locked with a key; a force fails on such a Swarm and removes the node
+ *     from it
+ * @param dataPathPort the UDP port of overlay traffic, or 0 for Docker's default; a force that omits the port
+ *     resets it
+ * @param trustRoot the PEM certificate of the Swarm's CA, if Docker reports it
+ * @param forceRotate the counter that {@code docker swarm ca --rotate} increments; a force that omits it rotates
+ *     the CA again
  */
 public record ClusterFacts(
         String id,

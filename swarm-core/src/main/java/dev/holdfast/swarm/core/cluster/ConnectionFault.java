@@ -2,16 +2,16 @@ package dev.holdfast.swarm.core.cluster;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
-/** Why an engine could not be asked. */
+/** The reason why a request to the Docker daemon got no usable response. See {@link ApiReply.Failed}. */
 public enum ConnectionFault implements LabelledEnum {
-    /** No socket, or nobody listens on it. */
+    /** The socket does not exist, or no process listens on it. */
     NOT_RUNNING,
-    /** The socket is there, but this process may not use it. */
+    /** The socket exists, but this process lacks permission to use it. */
     PERMISSION_DENIED,
-    /** Connected, but no answer within the read time-out, which is longer than the engine's own. */
+    /** The connection succeeded, but no response arrived within the read timeout. */
     NO_ANSWER,
-    /** An answer that is not the engine's API: another server on that address, or a broken connection. */
+    /** The response is not from the Docker API: another server listens at the address, or the connection broke. */
     NOT_UNDERSTOOD,
-    /** The engine has answered, with more than this agent reads. */
+    /** The response exceeds the agent's size limits, or takes too long to read. */
     TOO_LARGE
 }

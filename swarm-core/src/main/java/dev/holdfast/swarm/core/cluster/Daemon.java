@@ -3,9 +3,10 @@ package dev.holdfast.swarm.core.cluster;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The running Docker daemon.
+ * Facts about the running Docker daemon, which show whether a restart is safe and whether one has happened.
  *
- * @param runId changes with each start of the daemon; empty if the daemon does not reveal it
- * @param startError why the daemon would not start again with its present settings file; null if it would
+ * @param runId an opaque id that changes with each start of the daemon, if one is available
+ * @param startError the problem in {@code daemon.json}, if any, that would prevent the daemon from starting
+ *     again
  */
 public record Daemon(String runId, @Nullable String startError) {}

@@ -1,6 +1,9 @@
 package dev.holdfast.swarm.core.cluster;
 
-/** Where a mount keeps its data. For several mounts, the last constant that applies to any of them counts. */
+/**
+ * Where a mount stores its data, which decides whether a task can move to another host without losing it. The
+ * constants are ordered from least to most restrictive, and a task with several mounts takes the maximum.
+ */
 public enum DataLocation {
     /** The mount holds nothing that the next task needs, such as a socket or an unnamed volume. */
     NONE,

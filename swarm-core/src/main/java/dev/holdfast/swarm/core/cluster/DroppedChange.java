@@ -2,32 +2,38 @@ package dev.holdfast.swarm.core.cluster;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
-/** A change that a quorum made, and that Docker dropped after a force elsewhere. It is only the name: a spec may hold passwords. */
+/**
+ * A change to the Swarm that was committed and then lost, because a manager that had never received it forced a
+ * new cluster. Holdfast reports these changes to the operator. The record only names the object, because its
+ * spec may contain passwords.
+ */
 public record DroppedChange(Kind kind, String name, How how) {
 
-    /** What people make or set in a Swarm. Each may refer to those before it. */
+    /** The kinds of Swarm objects, in dependency order: an object may refer to objects of earlier kinds. */
     public enum Kind implements LabelledEnum {
-        /** Its settings and join tokens. */
+        /** The Swarm's settings and join tokens. */
         SWARM,
         SECRET,
         CONFIG,
         NETWORK,
-        /** Its labels and availability. */
+        /** A node's labels and availability. */
         NODE,
         SERVICE;
 
-        /** {@return what identifies an object} Ids differ once it is made again. */
+        /**
+         * Returns a key such as {@code service web}. Unlike an id, the key stays the same when the object is recreated.
+         */
         public String subject(String name) {
             return label() + " " + name;
         }
 
-        /** {@return whether its content is never kept} */
+        /** Returns whether objects of this kind are confidential, so that Holdfast never saves their content. */
         public boolean isSecret() {
             return this == SWARM || this == SECRET;
         }
     }
 
-    /** What the quorum did. */
+    /** What the lost change did to the object. */
     public enum How implements LabelledEnum {
         CREATED,
         CHANGED,

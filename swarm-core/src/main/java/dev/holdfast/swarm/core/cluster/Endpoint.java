@@ -6,33 +6,34 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A TCP address, as managers advertise it.
+ * A host and a TCP port, such as the address that a Swarm manager advertises.
  *
- * @param host an IP literal without brackets, or a name
+ * @param host an IP literal without brackets, or a host name
  * @param port 1 to 65535
  */
 public record Endpoint(String host, int port) {
 
-    /** The default raft port. */
+    /** The default port on which managers listen. */
     public static final int SWARM_PORT = 2377;
 
-    /** The gossip port of the overlay networks; every engine in a Swarm listens there. */
+    /** The gossip port of the overlay networks, on which every Swarm node listens. */
     public static final int GOSSIP_PORT = 7946;
 
-    /** A host without a colon, one in brackets, or an IPv6 address; then an optional port. */
+    /** Matches a host without colons, a bracketed host or a bare IPv6 address, followed by an optional port. */
     private static final Pattern HOST_AND_PORT =
             Pattern.compile("(?<host>[^:\\[]+|\\[.+]|[^:\\[]*:[^:]*:.*)(?::(?<port>\\d{1,5}))?");
 
     public Endpoint {
-        if (host.isBlank() || port < 1 || port > 65_535) {
+        if (!isValid(host, port)) {
             throw new IllegalArgumentException("not an address: '" + host + "' port " + port);
         }
     }
 
     /**
-     * Reads {@code 10.0.0.1:2377}, {@code [fd00::1]:2377}, or either without a port.
+     * Parses {@code 10.0.0.1:2377}, {@code [fd00::1]:2377}, or either form without a port.
      *
-     * @return null if the text is no address, or is the unspecified one, which some engines report for themselves
+     * @return empty if the text is invalid or is the wildcard address, which some Docker versions report for the
+     *     local node
      */
     public static @Nullable Endpoint parse(@Nullable String text, int defaultPort) {
         Matcher parts = HOST_AND_PORT.matcher(text == null ? "" : text.strip());
@@ -41,12 +42,15 @@ public record Endpoint(String host, int port) {
         }
         String host = parts.group("host").replace("[", "").replace("]", "");
         int port = parts.group("port") == null ? defaultPort : Integer.parseInt(parts.group("port"));
-        return host.isBlank() || host.equals("0.0.0.0") || host.equals("::") || port < 1 || port > 65_535
-                ? null
-                : new Endpoint(host, port);
+        boolean wildcard = host.equals("0.0.0.0") || host.equals("::");
+        return isValid(host, port) && !wildcard ? new Endpoint(host, port) : null;
     }
 
-    /** {@return the host as an address, or null if it is a name; no name is ever looked up here} */
+    private static boolean isValid(String host, int port) {
+        return !host.isBlank() && port >= 1 && port <= 65_535;
+    }
+
+    /** Returns the host as an IP address, or empty if it is a name. This method never queries DNS. */
     public @Nullable InetAddress address() {
         return AdvertiseAddress.literal(host);
     }

@@ -4,23 +4,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One poll of the engine: the raw answers, not yet classified.
+ * The raw responses from one poll of the Docker daemon. {@link SwarmClassifier} turns them into a
+ * {@link SwarmSnapshot}.
  *
- * @param info {@code GET /info}
- * @param nodes {@code GET /nodes}, which only a swarm with a leader answers
+ * @param info the response to {@code GET /info}
+ * @param nodes the response to {@code GET /nodes}, which succeeds only on a manager of a Swarm that has a leader
  */
 public record EngineReplies(ApiReply<EngineInfo> info, ApiReply<List<SwarmNode>> nodes) {
 
     /**
-     * The Swarm section of the engine's {@code GET /info}.
+     * The {@code Swarm} section of {@code GET /info}. The strings are as Docker sends them, and may be empty.
      *
      * @param localNodeState {@code inactive}, {@code pending}, {@code active}, {@code error} or {@code locked}
-     * @param controlAvailable whether the node considers itself a manager (true also when quorum is lost)
-     * @param nodeId empty if the node is in no swarm, or if the engine has lost its node
-     * @param nodeAddress the address the Swarm knows this node by, empty if none
-     * @param error what the engine says is wrong, empty if nothing
-     * @param remoteManagers the managers this node knows, itself among them; ids and addresses only
-     * @param cluster null unless the control plane answered
+     * @param controlAvailable whether the node runs as a manager, with or without a quorum
+     * @param nodeId empty if the node is in no Swarm, or if Docker has lost its node
+     * @param nodeAddress the address under which the Swarm lists this node
+     * @param error Docker's error message
+     * @param remoteManagers the ids and addresses of the managers that this node knows, including itself
+     * @param cluster the Swarm's settings, which Docker reports only while there is a leader
      */
     public record EngineInfo(
             String localNodeState,

@@ -4,28 +4,34 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** Shortens lists that grow with the number of services. A status must fit on a screen, and into one message to another agent. */
+/**
+ * Truncates lists that grow with the number of services, so that a status fits on a screen and into one message
+ * to another agent.
+ */
 public final class Excerpt {
     private static final int MAX_CHARS = 2_000;
 
     private Excerpt() {}
 
-    /** {@return the first texts, and then how many are left out} */
+    /**
+     * Returns the leading texts up to about {@value #MAX_CHARS} characters, followed by "and N more" if any were
+     * omitted.
+     */
     public static List<String> of(Collection<String> texts) {
-        List<String> first = new ArrayList<>();
+        List<String> excerpt = new ArrayList<>();
         int chars = 0;
         for (String text : texts) {
             if (chars > MAX_CHARS) {
-                first.add("and " + (texts.size() - first.size()) + " more");
+                excerpt.add("and " + (texts.size() - excerpt.size()) + " more");
                 break;
             }
-            first.add(text);
+            excerpt.add(text);
             chars += text.length();
         }
-        return first;
+        return excerpt;
     }
 
-    /** {@return the same as one text} */
+    /** Truncates the texts like {@link #of} and joins them. */
     public static String join(String delimiter, Collection<String> texts) {
         return String.join(delimiter, of(texts));
     }

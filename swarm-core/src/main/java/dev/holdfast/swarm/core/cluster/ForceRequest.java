@@ -4,11 +4,12 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that a force must repeat, so that they do not change.
+ * The parameters of {@code docker swarm init --force-new-cluster}. Docker resets settings that the request
+ * omits, so the request repeats the current ones.
  *
- * @param advertiseAddress a local address of this host that is not a VIP
- * @param port the raft port, 1 to 65535
- * @param cluster null if unknown: the engine then takes its defaults
+ * @param advertiseAddress an address of this host that is not a virtual address
+ * @param port the Raft port, 1 to 65535
+ * @param cluster the Swarm's last known settings; without them, Docker uses its defaults
  */
 public record ForceRequest(
         InetAddress advertiseAddress, int port, @Nullable ClusterFacts cluster) {}

@@ -6,18 +6,20 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * This engine's load balancer on one overlay network. It forwards the ingress ports, or the virtual addresses of the services on that network.
+ * The local Docker daemon's load balancer on one overlay network. It forwards the ingress ports, or the virtual
+ * IPs of the services on that network. Holdfast tracks load balancers to detect those that have become stale.
  *
  * @param network the network's name
- * @param endpointId new each time the engine creates the load balancer
- * @param created when, by the engine's clock
- * @param gossipNames this engine's names among the network's peers: one, or none while its gossip is down. The name changes when gossip restarts
- * @param serviceIds the services that it forwards to
+ * @param endpointId an id that changes whenever Docker recreates the load balancer
+ * @param created the creation time, by Docker's clock
+ * @param gossipNames this node's names in the network's peer list: one name, which changes when gossip restarts,
+ *     or none while gossip is down
+ * @param serviceIds the services to which the load balancer forwards
  */
 public record LoadBalancer(
         String network, String endpointId, Instant created, Set<String> gossipNames, Set<String> serviceIds) {
 
-    /** {@return their networks, for a message} */
+    /** Lists the networks of the load balancers for a message, for example "networks back, ingress". */
     public static String networks(List<LoadBalancer> balancers) {
         return balancers.stream()
                 .map(LoadBalancer::network)

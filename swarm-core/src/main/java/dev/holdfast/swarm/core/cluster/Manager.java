@@ -5,22 +5,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager of the swarm, as far as it is known.
+ * A member of the Swarm's Raft group. The leader reports all components; a Docker daemon without a leader knows
+ * only the id and the endpoint.
  *
- * @param id the Swarm's node id
- * @param hostname empty if not known (an engine without a leader knows only ids and addresses)
- * @param endpoint its raft address; null if the engine does not say
- * @param reachability as the leader reports it ({@code reachable}, {@code unreachable}, {@code unknown}), empty without
- *     a leader
+ * @param id the Swarm node id
+ * @param hostname the host name, if known
+ * @param endpoint the manager's Raft address, if Docker reports one
+ * @param reachability whether the leader can reach this manager
+ * @param leader whether this manager is the leader
  */
 public record Manager(String id, String hostname, @Nullable Endpoint endpoint, String reachability, boolean leader) {
 
-    /** {@return their names for display} */
+    /** Returns the display names of the managers, separated by commas. */
     public static String names(List<Manager> managers) {
         return String.join(", ", managers.stream().map(Manager::displayName).toList());
     }
 
-    /** {@return their addresses, as far as they are known} */
+    /** Returns the known endpoints of the managers. */
     public static Stream<Endpoint> endpoints(List<Manager> managers) {
         return managers.stream().flatMap(manager -> Stream.ofNullable(manager.endpoint()));
     }
@@ -29,12 +30,12 @@ public record Manager(String id, String hostname, @Nullable Endpoint endpoint, S
         return managers.stream().filter(manager -> !manager.id().equals(id)).toList();
     }
 
-    /** {@return whether the leader reaches it} */
+    /** Returns whether the leader can reach this manager. */
     public boolean isReached() {
         return reachability.equals("reachable");
     }
 
-    /** {@return a short name for display: host name and address, as far as they are known} */
+    /** Returns the host name (or else the id), followed by the endpoint if it is known. */
     public String displayName() {
         String name = hostname.isEmpty() ? id : hostname;
         return endpoint == null ? name : name + " (" + endpoint + ")";

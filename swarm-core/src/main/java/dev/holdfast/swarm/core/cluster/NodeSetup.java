@@ -2,7 +2,10 @@ package dev.holdfast.swarm.core.cluster;
 
 import java.util.List;
 
-/** What the engine forgets when its node leaves, and no other host knows. */
+/**
+ * The node-local settings that Docker discards on {@code docker swarm leave}. No other host has them, so
+ * Holdfast saves them before the node leaves and restores them when it rejoins.
+ */
 public record NodeSetup(NodeAddresses addresses, List<Attachment> attachments) {
     public static final NodeSetup DEFAULTS = new NodeSetup(NodeAddresses.DEFAULTS, List.of());
 }

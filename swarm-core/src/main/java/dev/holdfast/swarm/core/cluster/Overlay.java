@@ -3,19 +3,26 @@ package dev.holdfast.swarm.core.cluster;
 import java.util.Set;
 
 /**
- * This engine's part of the overlay networks.
+ * The state of the overlay networks on the local Docker daemon. Healing uses it to detect broken overlay
+ * networking.
  *
- * @param peers the addresses that it gossips with, and its own; empty without an ingress network
+ * @param peers the addresses of the nodes in the gossip cluster, including this node; empty without an ingress
+ *     network
+ * @param balancers this node's load balancers, one for each overlay network that it is on
  */
 public record Overlay(Set<String> peers, Set<LoadBalancer> balancers) {
 
     /**
-     * {@return whether the engine is on an overlay network, but has no gossip at all} In a force, Docker up to 27 has one
-     * second to leave the gossip. If it takes longer, the old gossip keeps the port and no new one starts (moby, {@code clusterLeave}).
+     * Returns whether this node is on an overlay network although its gossip is not running.
+     *
+     * <p>During {@code --force-new-cluster}, Docker up to version 27 allows one second for leaving the gossip
+     * cluster. If leaving takes longer, the old listener keeps the port and gossip fails to restart (see
+     * {@code clusterLeave} in moby).
      */
     public boolean lacksGossip() {
         return peers.isEmpty()
                 && !balancers.isEmpty()
-                && balancers.stream().allMatch(each -> each.gossipNames().isEmpty());
+                && balancers.stream()
+                        .allMatch(balancer -> balancer.gossipNames().isEmpty());
     }
 }

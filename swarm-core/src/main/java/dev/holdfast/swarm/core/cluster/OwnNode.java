@@ -3,12 +3,14 @@ package dev.holdfast.swarm.core.cluster;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node, as a leader last listed it. The engine of a manager that has dropped out forgets its role, and often its id.
+ * This host's Swarm node, as a leader last listed it. Holdfast persists the record for a later rejoin, because
+ * Docker forgets the role, and often the id, of a manager that has dropped out of the Swarm.
  *
- * @param cluster null if no leader has listed it
- * @param address by which the Swarm knows it
- * @param port of raft
- * @param epoch of its copy at that time
+ * @param cluster the Swarm's settings; empty if no leader has listed this node
+ * @param address the address under which the Swarm lists the node
+ * @param port the node's Raft port
+ * @param manager whether the node's role was manager
+ * @param epoch the number of the last forced new cluster in the node's Raft state at that time
  */
 public record OwnNode(
         String id,
@@ -24,27 +26,27 @@ public record OwnNode(
         return new OwnNode(id, null, address, Endpoint.SWARM_PORT, false, 0, "active");
     }
 
-    /** {@return the id of its cluster; empty if that is not known} */
+    /** Returns the id of the node's cluster, if it is known. */
     public String clusterId() {
         return cluster == null ? "" : cluster.id();
     }
 
-    /** {@return what is known after a poll} */
-    public OwnNode after(SwarmSnapshot seen, long epochNow) {
-        SwarmNode self = seen.self().orElse(null);
-        if (self == null || seen.cluster() == null) {
-            return seen.nodeId().isEmpty() || seen.nodeId().equals(id)
-                    ? this
-                    : unlisted(seen.nodeId(), seen.nodeAddress());
+    /** Returns this record updated from a poll of Docker. Without a leader, only a new node id changes the record. */
+    public OwnNode after(SwarmSnapshot snapshot, long currentEpoch) {
+        SwarmNode self = snapshot.self().orElse(null);
+        if (self == null || snapshot.cluster() == null) {
+            boolean hasNewId =
+                    !snapshot.nodeId().isEmpty() && !snapshot.nodeId().equals(id);
+            return hasNewId ? unlisted(snapshot.nodeId(), snapshot.nodeAddress()) : this;
         }
         Endpoint raft = self.manager() == null ? null : self.manager().endpoint();
         return new OwnNode(
                 self.id(),
-                seen.cluster(),
-                seen.nodeAddress(),
+                snapshot.cluster(),
+                snapshot.nodeAddress(),
                 raft == null ? port : raft.port(),
                 self.isManagerByRole(),
-                epochNow,
+                currentEpoch,
                 self.availability());
     }
 

@@ -14,20 +14,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Where the tasks of a Swarm run, and where else its scheduler could start them. It follows the filters that Docker documents under "Control
- * service placement": constraints, platforms, reservations and ports in host mode. Pure.
+ * A model of the Swarm scheduler: where tasks run now, and on which other nodes they could start. Holdfast uses
+ * it to predict which services survive the loss of a host. It applies the filters that Docker documents under
+ * "Control service placement": constraints, platforms, reservations and host-mode ports.
  *
- * @param services those that should have running tasks
+ * @param services the services that should have running tasks
  */
 public record Placements(List<Node> nodes, List<Service> services) {
 
-    private static final Pattern CONSTRAINT = Pattern.compile("\\s*(\\S+?)\\s*([=!])=\\s*(.*?)\\s*");
+    private static final Pattern CONSTRAINT =
+            Pattern.compile("\\s*(?<key>\\S+?)\\s*(?<operator>[=!]=)\\s*(?<value>.*?)\\s*");
+    private static final String LABELS_INFIX = ".labels.";
 
     /**
-     * A node of the Swarm.
+     * A node as the scheduler sees it.
      *
-     * @param takesTasks whether it is ready, and neither drained nor paused
-     * @param attributes what constraints refer to, for example {@code node.labels.disk}
+     * @param takesTasks whether the node is ready, and neither drained nor paused
+     * @param attributes the values that constraints refer to, by keys such as {@code node.labels.disk}
      */
     public record Node(
             String id,
@@ -38,10 +41,10 @@ public record Placements(List<Node> nodes, List<Service> services) {
             Resources resources) {}
 
     /**
-     * A service and what each of its tasks needs.
+     * A service and the requirements of each of its tasks.
      *
-     * @param architectures for which its image exists; empty means all
-     * @param nodeIds one item for each running task
+     * @param architectures the CPU architectures that the image supports; empty means all
+     * @param nodeIds the node of each running task, so an id may repeat
      */
     public record Service(
             SwarmService spec,
@@ -50,42 +53,37 @@ public record Placements(List<Node> nodes, List<Service> services) {
             Resources reserved,
             List<String> nodeIds) {}
 
-    /** What a node has or a task reserves: billionths of a CPU, and bytes of memory. */
+    /** The capacity of a node or the reservation of a task, in billionths of a CPU and bytes of memory. */
     public record Resources(long nanoCpus, long memoryBytes) {
         public static final Resources NONE = new Resources(0, 0);
     }
 
-    /** {@return the placements in a leader's lists} */
+    /** Builds the model from the services, tasks and nodes that the leader lists. */
     public static Placements of(Workload workload, List<SwarmNode> nodes) {
         var tasksOf = SwarmTask.byService(workload.tasks());
-        return new Placements(
-                nodes.stream().map(Placements::node).toList(),
-                workload.services().stream()
-                        .filter(SwarmService::wantsTasks)
-                        .sorted(Comparator.comparing(SwarmService::name))
-                        .map(spec -> new Service(
-                                spec,
-                                spec.template().constraints(),
-                                spec.template().architectures(),
-                                spec.template().reserved(),
-                                tasksOf.apply(spec).stream()
-                                        .filter(SwarmTask::isRunning)
-                                        .map(SwarmTask::nodeId)
-                                        .toList()))
-                        .toList());
+        List<Service> services = workload.services().stream()
+                .filter(SwarmService::wantsTasks)
+                .sorted(Comparator.comparing(SwarmService::name))
+                .map(spec -> toService(spec, tasksOf.apply(spec)))
+                .toList();
+        return new Placements(nodes.stream().map(Placements::toNode).toList(), services);
     }
 
-    private static Node node(SwarmNode node) {
+    private static Service toService(SwarmService spec, List<SwarmTask> tasks) {
+        List<String> nodeIds = tasks.stream()
+                .filter(SwarmTask::isRunning)
+                .map(SwarmTask::nodeId)
+                .toList();
+        SwarmService.Template template = spec.template();
+        return new Service(spec, template.constraints(), template.architectures(), template.reserved(), nodeIds);
+    }
+
+    private static Node toNode(SwarmNode node) {
         Map<String, String> attributes = new HashMap<>(node.traits().attributes());
-        attributes.putAll(Map.of(
-                "node.id",
-                node.id(),
-                "node.hostname",
-                node.hostname(),
-                "node.role",
-                node.role(),
-                "node.ip",
-                node.address()));
+        attributes.put("node.id", node.id());
+        attributes.put("node.hostname", node.hostname());
+        attributes.put("node.role", node.role());
+        attributes.put("node.ip", node.address());
         return new Node(
                 node.id(),
                 node.hostname(),
@@ -95,20 +93,26 @@ public record Placements(List<Node> nodes, List<Service> services) {
                 node.traits().resources());
     }
 
-    /** {@return why a new task of the service can't start on the node; empty if it can} */
+    /**
+     * Describes the first requirement of the service that the node does not meet. The result is empty if a new task
+     * can start there.
+     */
     public Optional<String> obstacle(Service service, Node node) {
         if (!node.takesTasks()) {
             return Optional.of("a node that is ready and active");
         }
-        return mismatch(service, node).or(() -> shortage(service, node));
+        return findMismatch(service, node).or(() -> findShortage(service, node));
     }
 
-    /** {@return for each service that can't run everywhere, the nodes that its constraints and its image allow; all by id} */
+    /**
+     * Returns, by service id, the ids of the nodes that the service's constraints and image allow. Services that can
+     * run on every node are omitted.
+     */
     public Map<String, Set<String>> eligibleNodes() {
         Map<String, Set<String>> eligible = new HashMap<>();
         for (Service service : services) {
             Set<String> ids = nodes.stream()
-                    .filter(node -> mismatch(service, node).isEmpty())
+                    .filter(node -> findMismatch(service, node).isEmpty())
                     .map(Node::id)
                     .collect(Collectors.toSet());
             if (ids.size() < nodes.size()) {
@@ -118,21 +122,23 @@ public record Placements(List<Node> nodes, List<Service> services) {
         return eligible;
     }
 
-    private static Optional<String> mismatch(Service service, Node node) {
+    private static Optional<String> findMismatch(Service service, Node node) {
         for (String constraint : service.constraints()) {
-            if (!holds(constraint, node)) {
+            if (!isSatisfied(constraint, node)) {
                 return Optional.of(constraint);
             }
         }
-        String architecture = goName(node.attributes().getOrDefault("node.platform.arch", ""));
+        String architecture = toGoArchitecture(node.attributes().getOrDefault("node.platform.arch", ""));
         if (!service.architectures().isEmpty()
-                && service.architectures().stream().map(Placements::goName).noneMatch(architecture::equals)) {
+                && service.architectures().stream()
+                        .map(Placements::toGoArchitecture)
+                        .noneMatch(architecture::equals)) {
             return Optional.of("an image for " + architecture);
         }
         return Optional.empty();
     }
 
-    private Optional<String> shortage(Service service, Node node) {
+    private Optional<String> findShortage(Service service, Node node) {
         List<Service> tasks = services.stream()
                 .flatMap(other ->
                         other.nodeIds().stream().filter(node.id()::equals).map(_ -> other))
@@ -147,7 +153,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
                 .findFirst();
     }
 
-    /** {@return a copy with one more task of that service on that node} */
+    /** Returns a copy with one more task of the service on the node. */
     public Placements withTask(Service service, Node node) {
         Service task = new Service(
                 service.spec(), service.constraints(), service.architectures(), service.reserved(), List.of(node.id()));
@@ -161,21 +167,28 @@ public record Placements(List<Node> nodes, List<Service> services) {
         return wanted == 0 || wanted <= amount.applyAsLong(node.resources()) - used;
     }
 
-    /** Swarm ignores case, except in the name of a label. */
-    private static boolean holds(String constraint, Node node) {
+    private static boolean isSatisfied(String constraint, Node node) {
         Matcher parts = CONSTRAINT.matcher(constraint);
         if (!parts.matches()) {
             return false;
         }
-        String lower = parts.group(1).toLowerCase(Locale.ROOT);
-        int label = lower.contains(".labels.") ? lower.indexOf(".labels.") + ".labels.".length() : lower.length();
-        String value = node.attributes()
-                .getOrDefault(lower.substring(0, label) + parts.group(1).substring(label), "");
-        return value.equalsIgnoreCase(parts.group(3)) == parts.group(2).equals("=");
+        String actual = node.attributes().getOrDefault(normalizeKey(parts.group("key")), "");
+        boolean equal = actual.equalsIgnoreCase(parts.group("value"));
+        return parts.group("operator").equals("==") ? equal : !equal;
     }
 
-    /** Nodes use the kernel's names, images use Go's. */
-    private static String goName(String architecture) {
+    /** Converts a constraint's key to lower case, except for a label's name, which Swarm treats as case-sensitive. */
+    private static String normalizeKey(String key) {
+        String lowerCase = key.toLowerCase(Locale.ROOT);
+        if (!lowerCase.contains(LABELS_INFIX)) {
+            return lowerCase;
+        }
+        int labelStart = lowerCase.indexOf(LABELS_INFIX) + LABELS_INFIX.length();
+        return lowerCase.substring(0, labelStart) + key.substring(labelStart);
+    }
+
+    /** Converts the kernel's name of an architecture, which nodes report, to Go's name, which images use. */
+    private static String toGoArchitecture(String architecture) {
         return switch (architecture) {
             case "x86_64" -> "amd64";
             case "aarch64" -> "arm64";

@@ -4,34 +4,34 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The arithmetic of a majority of managers.
+ * Raft's majority arithmetic for a group of managers.
  *
- * @param members how many may vote
- * @param votes how many of them do
+ * @param members the number of managers in the Raft group
+ * @param votes the number of those managers that are available to vote
  */
 public record Quorum(int members, int votes) {
 
-    /** {@return the quorum of these managers, of which some vote} */
+    /** Counts a vote for each member that matches the predicate. */
     public static Quorum of(List<Manager> members, Predicate<Manager> votes) {
         return new Quorum(members.size(), (int) members.stream().filter(votes).count());
     }
 
-    /** {@return the quorum as a leader reports it} */
+    /** Counts a vote for each member that the leader reports as reachable. */
     public static Quorum reached(List<Manager> members) {
         return of(members, Manager::isReached);
     }
 
-    /** {@return the votes that it takes} */
+    /** Returns the number of votes that form a majority. */
     public int needed() {
         return members / 2 + 1;
     }
 
-    /** {@return how many more may fail; negative if too many have} */
+    /** Returns how many more managers may fail. The number is negative if the quorum is already lost. */
     public int spare() {
         return votes - needed();
     }
 
-    /** {@return how many more votes it takes} */
+    /** Returns how many more votes a majority requires, or 0 if there is a majority. */
     public int missing() {
         return Math.max(0, -spare());
     }
@@ -40,7 +40,7 @@ public record Quorum(int members, int votes) {
         return spare() >= 0;
     }
 
-    /** {@return the quorum with one more member} */
+    /** Returns the quorum after one more manager has joined. */
     public Quorum plus(boolean voting) {
         return new Quorum(members + 1, votes + (voting ? 1 : 0));
     }

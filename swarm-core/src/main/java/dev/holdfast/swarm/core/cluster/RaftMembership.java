@@ -7,50 +7,58 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The managers according to two sources that can disagree: the last leader, and the engine's own list. Which of them is
- * right cannot be known without a leader, so every decision must hold for both.
+ * The other managers of the Swarm according to two sources that can disagree: the last leader's node list, and
+ * the local Docker daemon's {@code RemoteManagers}. Without a leader there is no way to tell which is current,
+ * so a decision about the quorum must be safe for both.
  *
- * @param views one list per source, without this node; no list is empty or has an id twice
+ * @param views one list of managers for each source, excluding this node; no list is empty or contains an id
+ *     twice
  */
 public record RaftMembership(List<List<Manager>> views) {
 
     public static final RaftMembership UNKNOWN = new RaftMembership(List.of());
 
     /**
-     * Combines the sources. Drops a list that names only this node: a single manager elects itself, so without a leader that list is out of date. The
-     * engine reports such a list for a while after a force.
+     * Combines the two sources, filling in missing endpoints from each other.
+     *
+     * <p>A list that contains only this node is dropped as stale, because a single manager would have elected
+     * itself. Docker reports such a list for a while after {@code --force-new-cluster}.
      *
      * @param selfId this node's id
-     * @param byLeader the last leader's list, empty if there never was one
-     * @param byEngine the engine's own list
+     * @param fromLeader the last leader's list; empty if this node never saw a leader
+     * @param fromDocker the local Docker daemon's list
      */
-    public static RaftMembership of(String selfId, List<Manager> byLeader, List<Manager> byEngine) {
+    public static RaftMembership of(String selfId, List<Manager> fromLeader, List<Manager> fromDocker) {
         Map<String, Endpoint> endpoints = new LinkedHashMap<>();
-        Stream.concat(byLeader.stream(), byEngine.stream()).forEach(m -> {
-            Endpoint endpoint = m.endpoint();
+        Stream.concat(fromLeader.stream(), fromDocker.stream()).forEach(manager -> {
+            Endpoint endpoint = manager.endpoint();
             if (endpoint != null) {
-                endpoints.putIfAbsent(m.id(), endpoint);
+                endpoints.putIfAbsent(manager.id(), endpoint);
             }
         });
-        return new RaftMembership(Stream.of(byLeader, byEngine)
-                .map(view -> othersOf(view, selfId, endpoints))
+        return new RaftMembership(Stream.of(fromLeader, fromDocker)
+                .map(view -> withoutSelf(view, selfId, endpoints))
                 .filter(view -> !view.isEmpty())
                 .toList());
     }
 
-    /** {@return every other manager that any source names, each once} */
+    /** Returns the managers of all views, without duplicates. */
     public List<Manager> others() {
-        Map<String, Manager> all = new LinkedHashMap<>();
-        views.forEach(view -> view.forEach(m -> all.putIfAbsent(m.id(), m)));
-        return List.copyOf(all.values());
+        Map<String, Manager> byId = new LinkedHashMap<>();
+        views.forEach(view -> view.forEach(manager -> byId.putIfAbsent(manager.id(), manager)));
+        return List.copyOf(byId.values());
     }
 
-    private static List<Manager> othersOf(List<Manager> view, String selfId, Map<String, Endpoint> endpoints) {
+    private static List<Manager> withoutSelf(List<Manager> view, String selfId, Map<String, Endpoint> endpoints) {
         Map<String, Manager> others = new LinkedHashMap<>();
-        for (Manager m : view) {
-            if (!m.id().equals(selfId)) {
-                @Nullable Endpoint endpoint = m.endpoint() != null ? m.endpoint() : endpoints.get(m.id());
-                others.put(m.id(), new Manager(m.id(), m.hostname(), endpoint, m.reachability(), m.leader()));
+        for (Manager manager : view) {
+            if (!manager.id().equals(selfId)) {
+                @Nullable
+                Endpoint endpoint = manager.endpoint() != null ? manager.endpoint() : endpoints.get(manager.id());
+                others.put(
+                        manager.id(),
+                        new Manager(
+                                manager.id(), manager.hostname(), endpoint, manager.reachability(), manager.leader()));
             }
         }
         return List.copyOf(others.values());

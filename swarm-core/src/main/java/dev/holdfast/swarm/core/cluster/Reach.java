@@ -1,10 +1,13 @@
 package dev.holdfast.swarm.core.cluster;
 
-/** What came of a connection to a manager. */
+/**
+ * The result of probing another manager's Raft port over TCP. It distinguishes a manager that is down from one
+ * that may be running behind a firewall.
+ */
 public enum Reach {
     /** The port accepts connections. */
     ANSWERS,
-    /** Nobody listens there, or there is no such host. */
+    /** No process listens on the port, or the host is down. */
     SILENT,
     /** A firewall or a route seems to block the connection, so the manager may be running. */
     HIDDEN

@@ -1,9 +1,10 @@
 package dev.holdfast.swarm.core.cluster;
 
 /**
- * A token or a key, hidden in {@code toString()}.
+ * A confidential string, such as a join token. {@link #toString} hides the value, so that it cannot leak into a
+ * log by accident.
  *
- * @param reveal the text itself; never to be logged
+ * @param reveal the plain text, which must never be logged
  */
 public record Secret(String reveal) {
 
@@ -13,7 +14,7 @@ public record Secret(String reveal) {
         }
     }
 
-    /** {@return the text with this secret masked, for messages that may quote it} */
+    /** Returns the text with every occurrence of this secret masked. */
     public String redact(String text) {
         return text.replace(reveal, "(hidden)");
     }

@@ -3,10 +3,12 @@ package dev.holdfast.swarm.core.cluster;
 import java.time.Instant;
 
 /**
- * A container that belongs to no service.
+ * A container that belongs to no Swarm service. Holdfast lists these containers before it restarts Docker, to
+ * restore their state afterwards.
  *
- * @param startsWithDaemon whether its restart policy may start it with the daemon even after it was stopped by hand
- * @param startedAt its last start, by the daemon's clock
+ * @param startsWithDaemon whether the restart policy may start the container with the daemon, even after
+ *     {@code docker stop}
+ * @param startedAt the time of the last start, by the daemon's clock
  */
 public record StandaloneContainer(
         String id, String name, boolean running, boolean startsWithDaemon, Instant startedAt) {}

@@ -6,10 +6,12 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * Classifies an observation. Pure. An unknown case is never {@link SwarmState#NO_LEADER}.
+ * Derives this node's {@link SwarmState} from Docker's responses to {@code GET /info} and {@code GET /nodes}.
+ * Because {@link SwarmState#NO_LEADER} can lead to a forced new cluster, only Docker's explicit error yields
+ * that state; timeouts and unknown errors never do.
  *
- * <p>The texts are those of the engine's {@code daemon/cluster/errors.go} and swarmkit; they have been the same from
- * engine 1.13 to 28.
+ * <p>The matched messages come from moby's {@code daemon/cluster/errors.go} and from swarmkit. They are the same
+ * from Docker 1.13 to 28.
  */
 public final class SwarmClassifier {
 
@@ -21,72 +23,76 @@ public final class SwarmClassifier {
     private static final String ENCRYPTED = "swarm is encrypted";
 
     private final EngineInfo info;
-    private final long now;
+    private final long observedNanos;
 
-    private SwarmClassifier(EngineInfo info, long now) {
+    private SwarmClassifier(EngineInfo info, long observedNanos) {
         this.info = info;
-        this.now = now;
+        this.observedNanos = observedNanos;
     }
 
-    /** Classifies one observation, completed at {@code observedNanos}. */
-    public static SwarmSnapshot classify(EngineReplies observation, long observedNanos) {
-        return switch (observation.info()) {
+    /** Classifies the responses of one poll, which completed at {@code observedNanos} on the monotonic clock. */
+    public static SwarmSnapshot classify(EngineReplies replies, long observedNanos) {
+        return switch (replies.info()) {
             case ApiReply.Ok<EngineInfo>(EngineInfo info) ->
-                new SwarmClassifier(info, observedNanos).byInfo(observation.nodes());
+                new SwarmClassifier(info, observedNanos).classifyNode(replies.nodes());
             case ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail) ->
-                down(fault, "engine " + fault.label() + ": " + detail, observedNanos);
+                dockerDown(fault, "engine " + fault.label() + ": " + detail, observedNanos);
             case ApiReply.Refused<EngineInfo>(int status, String message) ->
-                down(
+                dockerDown(
                         ConnectionFault.NOT_UNDERSTOOD,
                         "engine refused GET /info with " + status + ": " + message,
                         observedNanos);
-            case ApiReply.NotAsked<EngineInfo> _ -> down(ConnectionFault.NO_ANSWER, "engine not asked", observedNanos);
+            case ApiReply.NotAsked<EngineInfo> _ ->
+                dockerDown(ConnectionFault.NO_ANSWER, "engine not asked", observedNanos);
         };
     }
 
-    private SwarmSnapshot byInfo(ApiReply<List<SwarmNode>> nodes) {
+    private SwarmSnapshot classifyNode(ApiReply<List<SwarmNode>> nodes) {
         String state = isErrorStateStale() ? "active" : info.localNodeState().toLowerCase(Locale.ROOT);
-        String reported = info.error().isEmpty() ? "" : ": " + info.error();
         return switch (state) {
-            case "inactive", "" -> of(SwarmState.INACTIVE, "the engine is in no swarm" + reported);
-            case "locked" -> of(SwarmState.LOCKED, "the swarm is locked; it needs its unlock key" + reported);
-            case "active", "pending", "error" -> {
-                if (info.nodeId().isEmpty() && !state.equals("pending")) {
-                    yield of(SwarmState.BROKEN, "the engine says '" + state + "' but has no node id" + reported);
-                }
-                if (!info.controlAvailable()) {
-                    yield switch (state) {
-                        case "active" -> of(SwarmState.WORKER, "a worker, or a manager that left raft" + reported);
-                        case "pending" -> of(SwarmState.STARTING, "the node is joining" + reported);
-                        default -> of(SwarmState.BROKEN, "the node reports an error" + reported);
-                    };
-                }
-                yield byNodes(state, nodes);
-            }
-            default -> of(SwarmState.ELECTING, "unknown node state '" + info.localNodeState() + "'" + reported);
+            case "inactive", "" -> snapshotWithError(SwarmState.INACTIVE, "the engine is in no swarm");
+            case "locked" -> snapshotWithError(SwarmState.LOCKED, "the swarm is locked; it needs its unlock key");
+            case "active", "pending", "error" -> classifyMember(state, nodes);
+            default -> snapshotWithError(SwarmState.ELECTING, "unknown node state '" + info.localNodeState() + "'");
         };
     }
 
-    private SwarmSnapshot byNodes(String state, ApiReply<List<SwarmNode>> nodes) {
+    private SwarmSnapshot classifyMember(String state, ApiReply<List<SwarmNode>> nodes) {
+        if (info.nodeId().isEmpty() && !state.equals("pending")) {
+            return snapshotWithError(SwarmState.BROKEN, "the engine says '" + state + "' but has no node id");
+        }
+        if (info.controlAvailable()) {
+            return classifyManager(state, nodes);
+        }
+        return switch (state) {
+            case "active" -> snapshotWithError(SwarmState.WORKER, "a worker, or a manager that left raft");
+            case "pending" -> snapshotWithError(SwarmState.STARTING, "the node is joining");
+            default -> snapshotWithError(SwarmState.BROKEN, "the node reports an error");
+        };
+    }
+
+    private SwarmSnapshot classifyManager(String state, ApiReply<List<SwarmNode>> nodes) {
         return switch (nodes) {
-            case ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> all) -> hasLeader(all);
+            case ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> listed) -> snapshotWithLeader(listed);
+            // A node whose Raft failed to start also reports "no leader", but a force would not repair it.
+            case ApiReply.Refused<List<SwarmNode>>(int _, String message)
+            when state.equals("error") ->
+                snapshot(SwarmState.BROKEN, "the node reports an error: " + info.error() + "; " + message);
             case ApiReply.Refused<List<SwarmNode>>(int status, String message) ->
-                // A raft node that did not start also lacks a leader, and no force will start it.
-                state.equals("error")
-                        ? of(SwarmState.BROKEN, "the node reports an error: " + info.error() + "; " + message)
-                        : of(byMessage(status, message), message);
+                snapshot(classifyError(status, message), message);
             case ApiReply.Failed<List<SwarmNode>>(ConnectionFault fault, String detail) ->
                 switch (fault) {
-                    case NOT_RUNNING, PERMISSION_DENIED -> down(fault, "engine " + fault.label() + ": " + detail, now);
+                    case NOT_RUNNING, PERMISSION_DENIED ->
+                        dockerDown(fault, "engine " + fault.label() + ": " + detail, observedNanos);
                     case NO_ANSWER, NOT_UNDERSTOOD, TOO_LARGE ->
-                        of(SwarmState.ELECTING, "no certain answer from the control plane: " + detail);
+                        snapshot(SwarmState.ELECTING, "no certain answer from the control plane: " + detail);
                 };
             case ApiReply.NotAsked<List<SwarmNode>> _ ->
-                of(SwarmState.ELECTING, "no certain answer from the control plane: " + info.error());
+                snapshot(SwarmState.ELECTING, "no certain answer from the control plane: " + info.error());
         };
     }
 
-    private static SwarmState byMessage(int status, String message) {
+    private static SwarmState classifyError(int status, String message) {
         String text = message.toLowerCase(Locale.ROOT);
         if (status >= 500 && text.contains(NO_LEADER)) {
             return SwarmState.NO_LEADER;
@@ -100,11 +106,11 @@ public final class SwarmClassifier {
         if (text.contains(ENCRYPTED)) {
             return SwarmState.LOCKED;
         }
-        // Last: the texts for workers and starting managers begin with the same words.
+        // This test comes last, because the messages for workers and starting managers begin with the same words.
         return text.contains(NOT_A_MANAGER) || text.contains(NOT_IN_SWARM) ? SwarmState.INACTIVE : SwarmState.ELECTING;
     }
 
-    private SwarmSnapshot hasLeader(List<SwarmNode> nodes) {
+    private SwarmSnapshot snapshotWithLeader(List<SwarmNode> nodes) {
         // Only raft members count: a node with the manager role that is not in raft has no vote.
         List<Manager> managers =
                 nodes.stream().map(SwarmNode::manager).filter(Objects::nonNull).toList();
@@ -114,14 +120,19 @@ public final class SwarmClassifier {
                 .findFirst()
                 .orElse("not named by the engine");
         String detail = managers.size() + (managers.size() == 1 ? " manager" : " managers") + ", leader " + leader;
-        return of(SwarmState.HAS_LEADER, detail, managers, nodes);
+        return snapshot(SwarmState.HAS_LEADER, detail, managers, nodes);
     }
 
-    private SwarmSnapshot of(SwarmState state, String detail) {
-        return of(state, detail, info.remoteManagers(), List.of());
+    /** Creates a snapshot whose detail ends with Docker's error message, if there is one. */
+    private SwarmSnapshot snapshotWithError(SwarmState state, String detail) {
+        return snapshot(state, info.error().isEmpty() ? detail : detail + ": " + info.error());
     }
 
-    private SwarmSnapshot of(SwarmState state, String detail, List<Manager> managers, List<SwarmNode> nodes) {
+    private SwarmSnapshot snapshot(SwarmState state, String detail) {
+        return snapshot(state, detail, info.remoteManagers(), List.of());
+    }
+
+    private SwarmSnapshot snapshot(SwarmState state, String detail, List<Manager> managers, List<SwarmNode> nodes) {
         return new SwarmSnapshot(
                 state,
                 detail,
@@ -131,8 +142,8 @@ public final class SwarmClassifier {
                 managers,
                 nodes,
                 info.cluster(),
-                now,
-                state == SwarmState.BROKEN ? fault(detail) : EngineFault.NONE,
+                observedNanos,
+                state == SwarmState.BROKEN ? findFault(detail) : EngineFault.NONE,
                 switch (info.localNodeState().toLowerCase(Locale.ROOT)) {
                     case "pending" -> SwarmSnapshot.LocalState.PENDING;
                     case "error" -> SwarmSnapshot.LocalState.ERROR;
@@ -140,7 +151,7 @@ public final class SwarmClassifier {
                 });
     }
 
-    private EngineFault fault(String message) {
+    private EngineFault findFault(String message) {
         EngineFault fault = EngineFault.of(message);
         return fault == EngineFault.NONE
                         && info.nodeId().isEmpty()
@@ -149,7 +160,7 @@ public final class SwarmClassifier {
                 : fault;
     }
 
-    private static SwarmSnapshot down(ConnectionFault fault, String detail, long now) {
+    private static SwarmSnapshot dockerDown(ConnectionFault fault, String detail, long observedNanos) {
         return new SwarmSnapshot(
                 SwarmState.DOCKER_DOWN,
                 detail,
@@ -159,19 +170,20 @@ public final class SwarmClassifier {
                 List.of(),
                 List.of(),
                 null,
-                now,
+                observedNanos,
                 EngineFault.of(detail),
                 SwarmSnapshot.LocalState.OTHER);
     }
 
     /**
-     * Once the node has restarted itself, as returning managers often do, the engine says {@code error} until Docker is restarted. The node works if
-     * it has an id and no error other than a failed call to the control plane.
+     * Returns whether the node works although Docker reports the state {@code error}. After the node has restarted
+     * itself, as returning managers often do, that state remains until the daemon restarts.
      */
     private boolean isErrorStateStale() {
+        boolean onlyControlPlaneCallFailed =
+                info.controlAvailable() && info.error().startsWith("rpc error");
         return info.localNodeState().equalsIgnoreCase("error")
                 && !info.nodeId().isEmpty()
-                && (info.error().isEmpty()
-                        || (info.controlAvailable() && info.error().startsWith("rpc error")));
+                && (info.error().isEmpty() || onlyControlPlaneCallFailed);
     }
 }

@@ -5,17 +5,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node in {@code GET /nodes}, manager or worker, as the leader reports it.
+ * A manager or worker node, as the leader reports it in {@code GET /nodes}.
  *
- * @param id the Swarm's node id
- * @param hostname empty if unknown
- * @param role the desired role: {@code manager} or {@code worker}
- * @param availability {@code active}, {@code pause} or {@code drain}
- * @param state {@code ready}, {@code down}, {@code disconnected} or {@code unknown}
- * @param address the IP address the leader sees it at, empty if unknown
- * @param version the index that an update of its spec must repeat; it grows with every change of the node
- * @param labels the keys of its labels, which constraints of services use
- * @param manager its raft membership; null for a worker, and for a manager that is not a raft member
+ * @param id the Swarm node id
+ * @param hostname the host name as Docker reports it, which is blank until the node has first connected
+ * @param role the desired role; see {@link #membership} for the actual one
+ * @param availability the availability that the operator chose; a drain by Holdfast does not show here
+ * @param address the IP address from which the node connects to the leader, which is blank until it has done so
+ * @param version the Raft index of the node's last change
+ * @param labels the keys of the operator's node labels
+ * @param manager the node's entry in the Raft group, if it is a member
+ * @param traits the attributes and resources that the scheduler uses
  */
 public record SwarmNode(
         String id,
@@ -33,59 +33,62 @@ public record SwarmNode(
     public static final String DRAINED = "holdfast.drained";
 
     /**
-     * What the scheduler knows besides.
+     * The properties of a node that decide which tasks it can run.
      *
-     * @param attributes its platform and labels, by their names in constraints
+     * @param attributes the platform and the labels, by their keys in placement constraints
      */
     public record Traits(Map<String, String> attributes, Placements.Resources resources) {
         public static final Traits NONE = new Traits(Map.of(), Placements.Resources.NONE);
     }
 
-    /** {@return a copy with another raft membership} */
+    /** Returns a copy with another entry in the Raft group. */
     public SwarmNode withManager(Manager other) {
         return new SwarmNode(id, hostname, role, availability, state, address, version, labels, other, traits);
     }
 
-    /** {@return whether its role is manager, whether or not it takes part in raft} */
+    /** Returns whether the desired role is manager, whether or not the node is a Raft member. */
     public boolean isManagerByRole() {
         return role.equals("manager");
     }
 
-    /** {@return whether the leader has neither heard it nor given it up} That is normal for some seconds after an election. */
+    /**
+     * Returns whether the leader is still waiting for the node's first heartbeat, which is normal for some seconds
+     * after an election.
+     */
     public boolean isUnknown() {
         return state.equals("unknown");
     }
 
-    /** {@return whether the leader receives its heartbeats} */
+    /** Returns whether the leader receives the node's heartbeats. */
     public boolean isReady() {
         return state.equals("ready");
     }
 
-    /** {@return whether it takes tasks} */
+    /** Returns whether the node accepts new tasks. */
     public boolean isActive() {
         return availability.equals("active");
     }
 
-    /** {@return whether it keeps its tasks, but takes no new ones} */
+    /** Returns whether the node keeps its tasks but accepts no new ones. */
     public boolean isPaused() {
         return availability.equals("pause");
     }
 
     /**
-     * {@return the host's address, empty if unknown} Prefers the raft address, because the leader may list itself as
-     * 0.0.0.0.
+     * Returns the host of the Raft endpoint, or else {@link #address}. The endpoint is preferred because the leader
+     * may list its own address as 0.0.0.0.
      */
     public String hostAddress() {
         Endpoint raft = manager == null ? null : manager.endpoint();
         return raft == null ? address : raft.host();
     }
 
-    /** {@return its host name, or else its id} */
+    /** Returns the host name, or else the id. */
     public String name() {
         return hostname.isEmpty() ? id : hostname;
     }
 
-    /** {@return whether it is a manager that raft reaches, or any other node that is ready} Otherwise it is gone. */
+    /** Returns whether the node is a reachable Raft member or, if it is not a member, is ready. */
     public boolean isHealthy() {
         return manager != null ? manager.isReached() : isReady();
     }
@@ -97,17 +100,17 @@ public record SwarmNode(
         return manager != null ? Membership.LEAVING : Membership.WORKER;
     }
 
-    /** Its role, and whether raft has it. */
+    /** The combination of a node's desired role and its actual Raft membership. */
     public enum Membership {
         MANAGER,
-        /** A manager by role, and no member: it is joining, or stuck outside raft. */
+        /** The role is manager, but the node is not a Raft member: it is still joining, or has failed to join. */
         MANAGER_OUTSIDE,
-        /** A worker by role, and still a member. */
+        /** The node has been demoted, but is still a Raft member. */
         LEAVING,
         WORKER
     }
 
-    /** {@return whether Holdfast has drained it} Its availability and labels show only what its owner has chosen. */
+    /** Returns whether Holdfast has drained the node, which {@link #availability} and {@link #labels} do not show. */
     public boolean isDrainedByHoldfast() {
         return traits.attributes().containsKey("node.labels." + DRAINED);
     }

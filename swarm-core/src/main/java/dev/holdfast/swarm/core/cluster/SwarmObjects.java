@@ -6,22 +6,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What people have made or set in a Swarm.
+ * An inventory of the objects that users have created or changed in a Swarm. When a Swarm has split in two,
+ * Holdfast compares both inventories to find what a manager would lose by leaving its side.
  *
- * @param items in the order of kind and name
+ * @param items the objects, ordered by kind and name
  */
 public record SwarmObjects(List<Item> items) {
 
     /**
-     * One object. It has the same id on both sides of a fork.
+     * One object, which has the same id on both sides of a split.
      *
-     * @param kind {@code service}, {@code secret}, {@code config}, {@code network}, {@code node} (with labels, or not active) or {@code swarm}
-     * @param name chosen by the user
-     * @param fingerprint of its spec; the same on both sides unless one was changed since
+     * @param kind {@code service}, {@code secret}, {@code config}, {@code network}, {@code node} or {@code swarm}
+     * @param name the name that the user chose
+     * @param fingerprint a hash of the object's spec
      */
     public record Item(String kind, String id, String name, String fingerprint) {
 
-        /** {@return kind and name, for display} */
+        /** Returns the kind and the name, for example {@code service web}. */
         public String displayName() {
             return kind + " " + name;
         }
@@ -32,18 +33,22 @@ public record SwarmObjects(List<Item> items) {
     }
 
     /**
-     * {@return the objects that the other copy lacks, or has in another form} Nothing tells which form is newer: each new leader resets the
-     * {@code UpdatedAt} of services, and clocks differ.
+     * Returns the objects that the other inventory lacks or has with a different spec. There is no way to tell which
+     * spec is newer, because each new leader resets the {@code UpdatedAt} of services, and clocks differ.
      */
     public List<Item> missingFrom(SwarmObjects other) {
-        Set<Item> theirs = Set.copyOf(other.items);
-        return items.stream().filter(item -> !theirs.contains(item)).toList();
+        Set<Item> otherItems = Set.copyOf(other.items);
+        return items.stream().filter(item -> !otherItems.contains(item)).toList();
     }
 
-    /** {@return {@link #missingFrom}, plus what only the other copy has} Somebody may have removed that here. */
+    /**
+     * Returns the objects of {@link #missingFrom}, plus those that only the other inventory has, since a user may
+     * have removed them on this side.
+     */
     public List<Item> differencesTo(SwarmObjects other) {
-        Set<String> own = items.stream().map(Item::id).collect(Collectors.toSet());
-        return Stream.concat(missingFrom(other).stream(), other.items.stream().filter(item -> !own.contains(item.id())))
+        Set<String> ownIds = items.stream().map(Item::id).collect(Collectors.toSet());
+        return Stream.concat(
+                        missingFrom(other).stream(), other.items.stream().filter(item -> !ownIds.contains(item.id())))
                 .toList();
     }
 }

@@ -8,16 +8,19 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The specification of a service.
+ * The parts of a Swarm service's spec that healing uses.
  *
- * @param id the Swarm's service id
- * @param replicas how many tasks it should have, 0 or more; {@link #GLOBAL} or {@link #JOB}
- * @param labels Holdfast's labels of the service, not of its containers
+ * <p>A <em>pin</em> is a placement constraint that Holdfast adds to keep a service on the host that has its
+ * data. Without a pin, Swarm would restart the service on another host with an empty volume.
+ *
+ * @param id the Swarm service id
+ * @param replicas the desired number of tasks, or {@link #GLOBAL} or {@link #JOB} for the other service modes
+ * @param labels the service's {@code holdfast.*} labels, and the {@link #CLAIM} entry
  * @param ports the published ports
- * @param version grows with each change of the service
- * @param changing whether an update is under way, or has stopped half-way
- * @param localData whether it mounts data that other hosts do not have
- * @param oneShot whether its restart policy is {@code none}, so that no leader replaces a task that has ended
+ * @param version the Raft index of the service's last change
+ * @param changing whether an update is in progress or paused
+ * @param localData whether the service mounts data that exists on only one host
+ * @param oneShot whether the restart policy is {@code none}, so that Swarm does not replace an ended task
  */
 public record SwarmService(
         String id,
@@ -31,13 +34,18 @@ public record SwarmService(
         boolean oneShot,
         Template template) {
 
-    /** The label that marks a constraint as Holdfast's. Its value is the host's name. */
+    /** The label that marks a pin. Its value is the host name in the constraint. */
     public static final String PIN = "holdfast.pin";
 
-    /** The label by which an operator gives up the data on some hosts. Its value is their names, with commas. */
+    /**
+     * The label with which an operator abandons the service's data on some hosts. Its value is a comma-separated
+     * list of host names.
+     */
     public static final String ABANDON = "holdfast.abandon";
 
+    /** The label that {@link #isMovable} reads. */
     public static final String DATA = "holdfast.data";
+    /** The label that {@link #isEssential} reads. */
     public static final String ESSENTIAL = "holdfast.essential";
 
     /** The replica count that marks a global service. */
@@ -45,7 +53,7 @@ public record SwarmService(
 
     /** The replica count that marks a job, whose tasks end by themselves. */
     public static final int JOB = -2;
-    /** The key in {@link #labels} for the address label of its containers. */
+    /** The key under which {@link #labels} stores the containers' {@value Claimant#LABEL} label. */
     public static final String CLAIM = "container:" + Claimant.LABEL;
 
     public SwarmService {
@@ -54,11 +62,11 @@ public record SwarmService(
     }
 
     /**
-     * Where Swarm starts a new task.
+     * The parts of the task template that decide where a new task can start.
      *
-     * @param architectures for which its image exists; empty means all
-     * @param onePerNode whether a node runs at most one replica, and any replica would mount the same data there
-     * @param sharedData whether it has data, and this host sees all of it on shared storage
+     * @param architectures the CPU architectures that the image supports; empty means all
+     * @param onePerNode whether a node runs at most one replica, and every replica would mount the same data there
+     * @param sharedData whether the service has data, and all of it is on shared storage as seen from this host
      */
     public record Template(
             List<String> constraints,
@@ -67,70 +75,82 @@ public record SwarmService(
             boolean onePerNode,
             boolean sharedData) {
 
-        /** {@return Docker's defaults, with these constraints} */
+        /** Returns a template with these constraints and Docker's defaults otherwise. */
         public static Template of(List<String> constraints) {
             return new Template(constraints, List.of(), Placements.Resources.NONE, false, false);
         }
     }
 
     /**
-     * A port that clients outside of the Swarm use.
+     * A port that is published to clients outside the Swarm.
      *
      * @param protocol {@code tcp}, {@code udp} or {@code sctp}
-     * @param port on the nodes, 1 to 65535
-     * @param ingress whether every node answers there; otherwise those that run a task
+     * @param port the port on the nodes, 1 to 65535
+     * @param ingress whether every node serves the port through the routing mesh; otherwise only nodes with a task
+     *     do
      */
     public record PublishedPort(String protocol, int port, boolean ingress) {}
 
-    /** {@return the address label of its containers} */
+    /** Returns the value of the label with which the service's containers claim virtual addresses. */
     public Optional<String> claim() {
         return Optional.ofNullable(labels.get(CLAIM));
     }
 
-    /** {@return whether it should always have running tasks} */
+    /** Returns whether the service should always have running tasks. */
     public boolean wantsTasks() {
         return replicas != 0 && replicas != JOB;
     }
 
-    /** {@return whether Swarm may replace a task on a host without its data, unless a constraint prevents that} */
+    /** Returns whether Swarm could reschedule a task to a host without its data, unless a constraint prevents that. */
     public boolean mayLeaveData() {
         return localData && replicas > 0 && !oneShot;
     }
 
-    /** {@return whether these labels allow a task to start without the data of the one before} */
+    /** Returns whether the labels allow a task to start without its predecessor's data. */
     public static boolean isMovable(Map<String, String> labels) {
         return "movable".equals(labels.get(DATA));
     }
 
-    /** {@return whether its loss is worth a force that stops other services} */
+    /**
+     * Returns whether an outage of this service justifies forcing a new cluster, which interrupts other services.
+     * The default is true.
+     */
     public boolean isEssential() {
         return !List.of("false", "no", "off", "0")
                 .contains(labels.getOrDefault(ESSENTIAL, "").toLowerCase(Locale.ROOT));
     }
 
-    /** {@return the constraint that keeps a service on a host} A name outlasts a rejoin; a node id does not. */
+    /**
+     * Returns the constraint that pins a service to a host. It uses the host name, because the node id changes when
+     * a node rejoins.
+     */
     public static String constraintFor(String host) {
         return "node.hostname==" + host;
     }
 
-    /** {@return whether Holdfast keeps it on one host} */
+    /** Returns whether the service has both the label and the constraint of a pin. */
     public boolean isPinned() {
         String host = labels.get(PIN);
         return host != null && template.constraints().contains(constraintFor(host));
     }
 
-    /** {@return whether an operator has removed the constraint of a pin} A deploy removes the label too. */
+    /** Returns whether an operator has removed a pin's constraint, leaving its label. A stack deploy removes both. */
     public boolean isReleased() {
         return labels.containsKey(PIN) && !isPinned();
     }
 
-    /** {@return whether an operator has given up its data on that host} */
+    /** Returns whether an operator has abandoned the service's data on the host. */
     public boolean abandons(String host) {
         return !host.isEmpty()
                 && List.of(labels.getOrDefault(ABANDON, "").split(",", -1)).contains(host);
     }
 
-    /** {@return a copy with only what is worth remembering for a time without a leader, and with what its tasks have shown} */
+    /**
+     * Returns a reduced copy to persist for use while the Swarm has no leader.
+     *
+     * @param hasLocalData the new value of {@link #localData}
+     * @param finished whether the tasks have ended for good, which marks the copy as {@link #oneShot}
+     */
     public SwarmService brief(boolean hasLocalData, boolean finished) {
         Map<String, String> kept = new HashMap<>(labels);
         kept.keySet().retainAll(Set.of(PIN, ABANDON, DATA, ESSENTIAL));

@@ -8,17 +8,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A classified observation.
+ * This node's view of the Swarm after one poll of Docker, as classified by {@link SwarmClassifier}.
  *
- * @param state the classification
- * @param detail why, with the engine's message if any
- * @param fault null unless the state is {@link SwarmState#DOCKER_DOWN}
- * @param nodeId empty if the node is in no swarm
- * @param nodeAddress the address the Swarm knows this node by, empty if none
- * @param managers with a leader: its list of managers. Without: the engine's {@code RemoteManagers}
- * @param nodes with a leader: all nodes as it knows them. Without: empty
- * @param cluster null unless the control plane answered
- * @param observedNanos tells one poll from the next, because {@code track.swarm} counts them
+ * @param detail an explanation of the state for operators, including Docker's error message
+ * @param fault why Docker is unreachable; present only in the state {@link SwarmState#DOCKER_DOWN}
+ * @param nodeId this node's id; empty if it is in no Swarm
+ * @param nodeAddress the address under which the Swarm lists this node; empty if it is in no Swarm
+ * @param managers the leader's list of managers or, without a leader, Docker's {@code RemoteManagers}
+ * @param nodes the leader's list of all nodes; empty without a leader
+ * @param cluster the Swarm's settings; empty without a leader
+ * @param observedNanos the monotonic time of the poll, by which {@code track.swarm} distinguishes and counts
+ *     polls
+ * @param engineFault the cause, if it is recognised, of a Docker daemon that is down or a node that is broken
  */
 public record SwarmSnapshot(
         SwarmState state,
@@ -33,22 +34,19 @@ public record SwarmSnapshot(
         EngineFault engineFault,
         LocalState localState) {
 
-    /** What the engine says of its node's start. */
+    /** The values of Docker's {@code LocalNodeState} that matter in addition to the {@link SwarmState}. */
     public enum LocalState {
-        /** It has started without a quorum, and has seen no leader since. */
+        /** The node started without a quorum and has not seen a leader since. */
         PENDING,
         /** The node has failed or has restarted itself, perhaps long ago. */
         ERROR,
         OTHER
     }
 
-    /** {@return whether the engine has stopped its node, with all its tasks, and can't start a new one} */
-    public boolean isStuck() {
-        return state == SwarmState.BROKEN
-                && (engineFault == EngineFault.NODE_LOST || engineFault == EngineFault.ADDRESS_NOT_LOCAL);
-    }
-
-    /** The healer does not act on older data. More than the longest poll interval plus the slowest round of probes. */
+    /**
+     * The age beyond which a snapshot is too stale to act on. It exceeds the longest poll interval plus the slowest
+     * probes.
+     */
     public static final Duration MAX_AGE = Duration.ofSeconds(15);
 
     public SwarmSnapshot {
@@ -56,12 +54,17 @@ public record SwarmSnapshot(
         nodes = List.copyOf(nodes);
     }
 
-    /** {@return this node as the leader knows it; empty without a leader, and if the leader has no such node} */
+    /** Returns whether Docker has stopped its Swarm node, including all tasks, and cannot start it again. */
+    public boolean isStuck() {
+        return state == SwarmState.BROKEN
+                && (engineFault == EngineFault.NODE_LOST || engineFault == EngineFault.ADDRESS_NOT_LOCAL);
+    }
+    /** Returns this node's entry in the leader's list, or empty if there is no leader or no such entry. */
     public Optional<SwarmNode> self() {
         return node(nodeId);
     }
 
-    /** {@return a node as the leader knows it; empty without a leader, and if the leader has no such node} */
+    /** Returns a node's entry in the leader's list, or empty if there is no leader or no such entry. */
     public Optional<SwarmNode> node(String id) {
         for (SwarmNode node : nodes) {
             if (node.id().equals(id)) {
@@ -71,17 +74,20 @@ public record SwarmSnapshot(
         return Optional.empty();
     }
 
-    /** {@return the ids of the ready nodes} */
+    /** Returns the ids of the ready nodes. */
     public Set<String> readyNodes() {
         return nodes.stream().filter(SwarmNode::isReady).map(SwarmNode::id).collect(Collectors.toSet());
     }
 
-    /** The highest raft index of any node entry; zero without a leader. Within one cluster, greater means newer. */
+    /**
+     * Returns the highest Raft index of any node entry, or 0 without a leader. Within one cluster, a higher index is
+     * newer.
+     */
     public long index() {
         return nodes.stream().mapToLong(SwarmNode::version).max().orElse(0);
     }
 
-    /** {@return the leader, if there is one and this node may know it} */
+    /** Returns the leader. The result is empty if there is none, and always on a worker. */
     public Optional<Manager> leader() {
         for (Manager manager : managers) {
             if (manager.leader()) {
@@ -91,9 +97,9 @@ public record SwarmSnapshot(
         return Optional.empty();
     }
 
-    /** {@return whether this node leads the swarm: the only proof that a force succeeded} */
+    /** Returns whether this node is the leader, which is the only proof that forcing a new cluster succeeded. */
     public boolean selfIsLeader() {
         return state == SwarmState.HAS_LEADER
-                && leader().filter(m -> m.id().equals(nodeId)).isPresent();
+                && leader().filter(manager -> manager.id().equals(nodeId)).isPresent();
     }
 }

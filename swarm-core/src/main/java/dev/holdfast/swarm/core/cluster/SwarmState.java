@@ -3,29 +3,34 @@ package dev.holdfast.swarm.core.cluster;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's Swarm state according to its engine. Only {@link #NO_LEADER} is healed; any doubt gives another state.
+ * This node's state in the Swarm, as {@link SwarmClassifier} derives it from Docker's responses. Only
+ * {@link #NO_LEADER} is healed by a force ({@code docker swarm init --force-new-cluster}), so an ambiguous
+ * response always maps to another state.
  */
 public enum SwarmState {
-    /** The engine does not answer; {@link ConnectionFault} says why. */
+    /** The Docker daemon does not respond. A {@link ConnectionFault} gives the reason. */
     DOCKER_DOWN,
-    /** The engine is in no swarm. Forcing here would make a new, empty cluster. */
+    /** The node is in no Swarm. A force would create a new, empty cluster. */
     INACTIVE,
     /** The swarm is autolocked and waits for its key. */
     LOCKED,
-    /** A worker, or a manager that was evicted from raft: it has no vote in the control plane. */
+    /** The node is a worker, or a manager that was evicted from Raft, and has no vote. */
     WORKER,
     /** The manager is coming up; nothing is known yet. */
     STARTING,
-    /** The control plane answers, so it has a leader. Forcing here would destroy a healthy quorum. */
+    /** The Swarm has a leader. A force would destroy a healthy quorum. */
     HAS_LEADER,
-    /** No answer, or an unclear one: an election may be running. Forcing here would destroy its outcome. */
+    /**
+     * The control plane timed out or responded ambiguously, so an election may be in progress. A force would destroy
+     * its outcome.
+     */
     ELECTING,
-    /** The engine explicitly reports that the swarm has no leader. */
+    /** Docker explicitly reports that the Swarm has no leader. */
     NO_LEADER,
-    /** A force cannot fix the node: it has no node id, or its raft does not start. */
+    /** The node has no id, or its Raft does not start. A force cannot repair that. */
     BROKEN;
 
-    /** {@return whether the engine may have a copy of the cluster, but can't use it or tell of it} */
+    /** Returns whether the node may have Raft state on disk that Docker can neither use nor report. */
     public static boolean isOutOfOrder(@Nullable SwarmState state) {
         return state == DOCKER_DOWN || state == BROKEN;
     }

@@ -7,15 +7,15 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * A task as the managers know it.
+ * A task of a service, as the leader reports it in {@code GET /tasks}.
  *
- * @param nodeId where it runs or should run, empty if it is not scheduled yet
- * @param slot the replica number, from 1; 0 for a task of a global service
- * @param desired the desired state, {@code running} as long as it is wanted
- * @param state the state that its node reported last, {@code running} for one that works; {@code waiting} during a long restart delay
- * @param message the kind of its error, never the node's own words; may be empty
- * @param at when its node reported that, by the node's clock; not later than the task's replacement
- * @param addresses its address on each overlay network that it is on, by network id; without the ingress network
+ * @param nodeId the node to which the task is assigned; empty until it is scheduled
+ * @param slot the replica number, starting at 1; 0 for a task of a global service
+ * @param desired the state that the orchestrator wants the task to reach
+ * @param state the state that the task's node last reported
+ * @param message a sanitised summary of the task's error, if it has one
+ * @param at the time of the last state, by the node's clock, capped so that it precedes the task's replacement
+ * @param addresses whether the task has an address on an overlay network other than ingress
  */
 public record SwarmTask(
         String id,
@@ -28,52 +28,55 @@ public record SwarmTask(
         Instant at,
         Map<String, String> addresses) {
 
-    /** The engine's words for a task whose container is gone. */
+    /** Docker's error message for a task whose container is gone. */
     public static final String NO_CONTAINER = "No such container";
 
     public SwarmTask {
         addresses = Map.copyOf(addresses);
     }
 
-    /** {@return the tasks of a service} There may be thousands of both, so don't search all tasks for each service. */
+    /**
+     * Indexes the tasks, and returns a function that looks up the tasks of a service. There can be thousands of
+     * both.
+     */
     public static Function<SwarmService, List<SwarmTask>> byService(List<SwarmTask> tasks) {
         Map<String, List<SwarmTask>> groups = tasks.stream().collect(Collectors.groupingBy(SwarmTask::serviceId));
         return service -> groups.getOrDefault(service.id(), List.of());
     }
 
-    /** {@return the tasks that share a slot with one of these, itself included} */
+    /** Indexes the tasks, and returns a function that looks up all tasks in the same slot as a given task. */
     public static Function<SwarmTask, List<SwarmTask>> bySlot(List<SwarmTask> tasks) {
         Function<SwarmTask, String> slot = task -> task.serviceId() + " " + task.slotKey();
         Map<String, List<SwarmTask>> groups = tasks.stream().collect(Collectors.groupingBy(slot));
         return task -> groups.getOrDefault(slot.apply(task), List.of());
     }
 
-    /** {@return a copy with another time} */
+    /** Returns a copy with another timestamp. */
     public SwarmTask withTime(Instant time) {
         return new SwarmTask(id, serviceId, nodeId, slot, desired, state, message, time, addresses);
     }
 
-    /** {@return a key shared by a task and its replacement} */
+    /** Returns a key that a task shares with its replacements within one service. */
     public String slotKey() {
         return slot == 0 ? nodeId : Integer.toString(slot);
     }
 
-    /** {@return whether the Swarm wants it to run or complete} */
+    /** Returns whether the orchestrator wants the task to run or to complete. */
     public boolean isWanted() {
         return List.of("running", "ready", "complete").contains(desired);
     }
 
-    /** {@return whether it failed or was rejected after that time} */
-    public boolean hasFailedSince(Instant then) {
-        return (state.equals("failed") || state.equals("rejected")) && at.isAfter(then);
+    /** Returns whether the task failed or was rejected after the given time. */
+    public boolean hasFailedSince(Instant time) {
+        return (state.equals("failed") || state.equals("rejected")) && at.isAfter(time);
     }
 
-    /** {@return whether it works, as far as the managers know} */
+    /** Returns whether the task should run and was last reported as running. */
     public boolean isRunning() {
         return desired.equals("running") && state.equals("running");
     }
 
-    /** {@return whether it failed because a restart of its engine removed its container} */
+    /** Returns whether the task failed because a restart of Docker removed its container. */
     public boolean hasLostContainer() {
         return state.equals("failed") && message.contains(NO_CONTAINER);
     }

@@ -7,14 +7,15 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * A running container of a service on this engine, which lists it even without a leader.
+ * A running container of a Swarm task on this host. Unlike tasks, containers can be listed without a leader, so
+ * they show what still runs after the quorum is lost.
  *
- * @param container its id
- * @param taskId the Swarm's task id
- * @param nodeId this node's id when the task was started
- * @param paused whether somebody paused it with {@code docker pause}
- * @param data where its mounts keep their data
- * @param unnamedVolume whether it has a volume that Docker deletes with the container
+ * @param container the container id
+ * @param service the service's name
+ * @param nodeId the id that this node had when the task started
+ * @param paused whether the container is suspended by {@code docker pause}
+ * @param data where the container's mounts store their data
+ * @param unnamedVolume whether the container has an anonymous volume, which Docker deletes together with it
  */
 public record TaskContainer(
         String container,
@@ -22,28 +23,26 @@ public record TaskContainer(
         String serviceId,
         String service,
         String nodeId,
-
         boolean paused,
         DataLocation data,
         boolean unnamedVolume) {
 
-    /** A container without mounts. */
+    /** Creates a container without mounts. */
     public TaskContainer(
             String container, String taskId, String serviceId, String service, String nodeId, boolean paused) {
-
         this(container, taskId, serviceId, service, nodeId, paused, DataLocation.NONE, false);
     }
 
-    /** {@return by service id, where those that have data keep it} */
-    public static Map<String, DataLocation> dataByService(List<TaskContainer> all) {
-        return all.stream()
+    /** Returns where each service stores its data, by service id. Services without data are omitted. */
+    public static Map<String, DataLocation> dataByService(List<TaskContainer> containers) {
+        return containers.stream()
                 .filter(task -> task.data() != DataLocation.NONE)
                 .collect(Collectors.toMap(
                         TaskContainer::serviceId, TaskContainer::data, BinaryOperator.maxBy(DataLocation::compareTo)));
     }
 
-    /** {@return the ids of their services} */
-    public static Set<String> runningServices(List<TaskContainer> all) {
-        return all.stream().map(TaskContainer::serviceId).collect(Collectors.toSet());
+    /** Returns the ids of the services to which the containers belong. */
+    public static Set<String> runningServices(List<TaskContainer> containers) {
+        return containers.stream().map(TaskContainer::serviceId).collect(Collectors.toSet());
     }
 }

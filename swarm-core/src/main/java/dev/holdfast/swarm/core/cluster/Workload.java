@@ -3,8 +3,9 @@ package dev.holdfast.swarm.core.cluster;
 import java.util.List;
 
 /**
- * The services and tasks, as the leader knows them.
+ * All services and tasks of the Swarm, as the leader lists them.
  *
- * @param withEndedTasks false if there are too many to list
+ * @param withEndedTasks whether {@code tasks} includes ended tasks; false if the task history is too large to
+ *     read
  */
 public record Workload(List<SwarmService> services, List<SwarmTask> tasks, boolean withEndedTasks) {}

@@ -4,18 +4,18 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * {@code swarm.heal}. The reader of the configuration checks the ranges.
+ * The {@code swarm.heal} section of the configuration. It controls when Holdfast repairs a lost quorum with a
+ * force ({@code docker swarm init --force-new-cluster}). The configuration reader validates the ranges.
  *
- * @param mode {@code policy}
- * @param hold how long the swarm must have had no leader, without a break; more than zero
- * @param witnesses who must answer; empty means the default gateway
- * @param backoffMin shortest pause after a failed force, more than zero
- * @param backoffMax longest, at least {@code backoffMin}
- * @param patience how long to wait for the other managers while every service still runs; zero: not at all
- * @param restartEngine the command that restarts this host's engine, beginning with the absolute path of a program;
- *     empty: it is never restarted
- * @param bootGrace how long to wait for the other managers if this one has just started too; zero: no extra wait
- * @param rejoin what a manager does after it dropped out
+ * @param mode the key {@code policy}: whether the agent acts or only reports
+ * @param hold how long the Swarm must continuously lack a leader before a force; positive
+ * @param witnesses the outside hosts that must respond before a force; empty means the default gateway
+ * @param backoffMin the shortest delay after a failed force; positive
+ * @param backoffMax the longest delay after a failed force; at least {@code backoffMin}
+ * @param bootGrace how long to wait for the other managers if this manager has just started too; may be zero
+ * @param patience how long to wait for the other managers while every service still runs; may be zero
+ * @param restartEngine the command that restarts Docker, starting with an absolute path; empty disables restarts
+ * @param rejoin what a manager does after it has dropped out of the Swarm
  */
 public record HealConfig(
         HealMode mode,
@@ -23,13 +23,12 @@ public record HealConfig(
         List<Witness> witnesses,
         Duration backoffMin,
         Duration backoffMax,
-
         Duration bootGrace,
         Duration patience,
         List<String> restartEngine,
         RejoinMode rejoin) {
 
-    /** {@code swarm.heal.rejoin}. */
+    /** The values of {@code swarm.heal.rejoin}. */
     public enum RejoinMode {
         /** Only reports that this node should leave and join again. */
         OFF,
@@ -46,25 +45,29 @@ public record HealConfig(
         restartEngine = List.copyOf(restartEngine);
     }
 
-    /** {@return the defaults of the configuration file, without a command that restarts the engine: that depends on the engine} */
+    /**
+     * Returns the default settings. They include no command to restart Docker, because that depends on the
+     * installation.
+     */
     public static HealConfig defaults() {
         return new HealConfig(
                 HealMode.GUARDED,
-                Duration.ofSeconds(30),
-                List.of(),
-                Duration.ofSeconds(1),
-                Duration.ofSeconds(60),
-                Duration.ofMinutes(5),
-                Duration.ofMinutes(10),
-                List.of(),
+                /* hold= */ Duration.ofSeconds(30),
+                /* witnesses= */ List.of(),
+                /* backoffMin= */ Duration.ofSeconds(1),
+                /* backoffMax= */ Duration.ofSeconds(60),
+                /* bootGrace= */ Duration.ofMinutes(5),
+                /* patience= */ Duration.ofMinutes(10),
+                /* restartCommand= */ List.of(),
                 RejoinMode.AUTO);
     }
 
-    HealConfig with(HealMode changed, List<Witness> asked) {
-        return new HealConfig(changed, hold, asked, backoffMin, backoffMax, bootGrace, patience, restartEngine, rejoin);
+    HealConfig with(HealMode newMode, List<Witness> newWitnesses) {
+        return new HealConfig(
+                newMode, hold, newWitnesses, backoffMin, backoffMax, bootGrace, patience, restartEngine, rejoin);
     }
 
-    /** {@return the configured witnesses, or the default gateway} */
+    /** Returns the configured witnesses, or the default gateway if there are none. */
     public List<Witness> effectiveWitnesses() {
         return witnesses.isEmpty() ? List.of(new Witness.Gateway()) : witnesses;
     }

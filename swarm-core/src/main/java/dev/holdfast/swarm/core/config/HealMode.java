@@ -1,19 +1,24 @@
 package dev.holdfast.swarm.core.config;
 
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
 /**
- * The configured {@code policy}: whether the agent acts. A force needs an unbroken
- * {@link SwarmState#NO_LEADER} for {@code hold}, and that no quorum exists or can form.
+ * The setting {@code swarm.heal.policy}, which decides whether the agent repairs the Swarm or only reports what
+ * it would do.
  */
 public enum HealMode implements LabelledEnum {
     /** Never acts; reports what {@link #GUARDED} would have done. */
     OBSERVE,
-    /** Every witness must answer, which shows that this host is not cut off. The default. */
+    /**
+     * Repairs the Swarm, but forces a new cluster only if every {@link Witness} responds, which shows that this host
+     * is not isolated. This is the default.
+     */
     GUARDED;
 
-    /** Returns whether Holdfast repairs by itself under this policy. Only texts may ask; the gate decides. */
+    /**
+     * Returns whether Holdfast repairs automatically. Use this only to word messages; the {@code Gate} enforces the
+     * policy.
+     */
     public boolean acts() {
         return this != OBSERVE;
     }

@@ -8,12 +8,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code swarm}, and what healing must know of the rest of the configuration.
+ * The {@code swarm} section of the configuration, together with the virtual addresses from the VRRP section.
  *
- * @param enabled false: the agent never calls the engine
- * @param dockerHost {@code unix:///path}
- * @param advertiseAddress null: the address the Swarm knows this node by
- * @param vips the virtual addresses of all agents; a force never advertises one
+ * @param enabled whether the agent uses Docker at all
+ * @param dockerHost the Docker socket, as {@code unix:///path}
+ * @param advertiseAddress the address to advertise when forcing a new cluster; by default, the node's current
+ *     address in the Swarm
+ * @param vips the virtual addresses of all agents, which must never be advertised because they move between
+ *     hosts
  */
 public record SwarmConfig(
         boolean enabled,
@@ -28,15 +30,15 @@ public record SwarmConfig(
         vips = Set.copyOf(vips);
     }
 
-    public SwarmConfig withMode(HealMode changed) {
-        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(changed, heal.witnesses()), vips);
+    public SwarmConfig withMode(HealMode mode) {
+        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(mode, heal.witnesses()), vips);
     }
 
-    public SwarmConfig withWitnesses(List<Witness> changed) {
-        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(heal.mode(), changed), vips);
+    public SwarmConfig withWitnesses(List<Witness> witnesses) {
+        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(heal.mode(), witnesses), vips);
     }
 
-    /** {@return {@code DOCKER_HOST} of an environment, or the default} */
+    /** Returns the environment's {@code DOCKER_HOST}, or the default socket if it is not set. */
     public static String dockerHostOf(Map<String, String> environment) {
         String host = environment.getOrDefault("DOCKER_HOST", "").strip();
         return host.isEmpty() ? DEFAULT_DOCKER_HOST.toString() : host;

@@ -7,8 +7,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host or service outside the swarm whose answer shows that this host is not cut off. Its location matters: a witness
- * on a switch with only this host proves little.
+ * A host or service outside the Swarm that an agent probes before it forces a new cluster. A response shows that
+ * this host is not the one that is cut off from the network. The witness's location matters: one that shares a
+ * switch with only this host proves little.
  */
 public sealed interface Witness {
 
@@ -31,7 +32,10 @@ public sealed interface Witness {
         }
     }
 
-    /** A service that accepts a TCP connection. A refused connection does not count: firewalls on the way refuse too. */
+    /**
+     * A service that accepts TCP connections. A refused connection does not count, because a firewall may have
+     * refused it.
+     */
     record Tcp(Endpoint endpoint) implements Witness {
         @Override
         public String toString() {
@@ -39,7 +43,7 @@ public sealed interface Witness {
         }
     }
 
-    /** {@return the parsed witness, or null if the text is none of {@link #ACCEPTED}} */
+    /** Parses a configured witness. The result is empty unless the text has one of the {@link #ACCEPTED} forms. */
     static @Nullable Witness parse(String text) {
         String value = text.strip();
         if (value.toLowerCase(Locale.ROOT).equals("gateway")) {
@@ -58,27 +62,32 @@ public sealed interface Witness {
                 : new Host(address);
     }
 
-    /** What came of asking a witness. */
+    /** The outcome of probing a witness. */
     enum Outcome {
-        /** It answered. */
+        /** The witness responded. */
         ANSWERED,
-        /** It did not. */
+        /** The witness did not respond. */
         SILENT,
-        /** There is nobody to ask: this host has no default gateway. */
+        /** The witness is the default gateway, but this host has none. */
         ABSENT,
-        /** It is an address of this host, which answers even when the host is cut off. */
+        /** The witness is an address of this host, which responds even when the host is cut off. */
         SELF,
-        /** It is reached over another interface than the Swarm's, so the Swarm's network may still be cut. */
+        /** The witness responded over another interface than the Swarm's, so the Swarm's network may still be down. */
         ELSEWHERE
     }
 
-    /** The detail says which address was asked, and how it answered or failed. */
+    /**
+     * The result of probing one witness.
+     *
+     * @param detail a description for operators of how the witness responded or failed
+     * @param address the probed address, if the witness could be resolved
+     */
     record Answer(
             Witness witness,
             Outcome outcome,
             String detail,
             @Nullable InetAddress address) {
-        /** An answer without the address that was asked. */
+        /** Creates a result without a probed address. */
         public Answer(Witness witness, Outcome outcome, String detail) {
             this(witness, outcome, detail, null);
         }

@@ -1,4 +1,6 @@
-/** The settings of healing. */
+/**
+ * The immutable settings of Swarm healing, which come from the {@code swarm} section of the configuration file.
+ */
 @NullMarked
 package dev.holdfast.swarm.core.config;
 

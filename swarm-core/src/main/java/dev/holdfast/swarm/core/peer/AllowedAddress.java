@@ -3,14 +3,16 @@ package dev.holdfast.swarm.core.peer;
 import java.net.InetAddress;
 
 /**
- * An address that the label {@code holdfast.address} may name. Part of the {@link MemberList}.
+ * A virtual IP address that the operator allows containers to claim with the label {@code holdfast.address}.
+ * Entries are replicated in the {@link MemberList}. A revoked address remains as a tombstone, so that merging a
+ * stale list cannot allow it again.
  *
- * @param address as {@link InetAddress#getHostAddress} writes it
- * @param routerId the virtual router id of its adverts
- * @param generation grows with each change; odd while it is allowed. The entry stays, or an old list would bring it back
+ * @param address the address, in the format of {@link InetAddress#getHostAddress}
+ * @param routerId the VRRP virtual router id for the address
+ * @param generation a counter of changes, which is odd while the address is allowed and even once it is revoked
  */
 public record AllowedAddress(String address, int routerId, long generation) {
-    /** How many may be allowed at a time. */
+    /** The maximum number of addresses that are allowed at the same time. */
     public static final int MAX = 32;
 
     public AllowedAddress {
@@ -20,14 +22,19 @@ public record AllowedAddress(String address, int routerId, long generation) {
         }
     }
 
-    /** {@return false if it was taken back} */
+    /** Returns whether the address is currently allowed. */
     public boolean present() {
         return generation % 2 == 1;
     }
 
+    /**
+     * Returns the newer of two entries for one address. The router id breaks ties, so that all hosts choose the same
+     * entry.
+     */
     AllowedAddress merge(AllowedAddress other) {
-        return generation > other.generation || (generation == other.generation && routerId > other.routerId)
-                ? this
-                : other;
+        if (generation != other.generation) {
+            return generation > other.generation ? this : other;
+        }
+        return routerId > other.routerId ? this : other;
     }
 }

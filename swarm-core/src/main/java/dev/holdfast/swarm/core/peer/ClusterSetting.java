@@ -3,13 +3,17 @@ package dev.holdfast.swarm.core.peer;
 import java.util.Comparator;
 
 /**
- * A value that {@code holdfast set} has chosen for all hosts. Part of the {@link MemberList}.
+ * A value that an operator has set for all hosts with {@code holdfast set}. Settings are replicated in the
+ * {@link MemberList}.
  *
- * @param generation grows with each change, and the highest wins
- * @param setBy the host on which it was set
+ * @param generation a version that increases with each change; the highest version wins a merge
+ * @param setBy the host on which the command was run
  */
 public record ClusterSetting(SettingKey key, String value, long generation, String setBy) {
-    /** The last steps only break a tie, in the same way on every host. */
+    /**
+     * Orders the versions of a setting. The host and the value only break ties, so that all hosts choose the same
+     * version.
+     */
     static final Comparator<ClusterSetting> AGE = Comparator.comparingLong(ClusterSetting::generation)
             .thenComparing(ClusterSetting::setBy)
             .thenComparing(ClusterSetting::value);

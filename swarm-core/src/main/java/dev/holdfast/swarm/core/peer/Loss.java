@@ -3,13 +3,14 @@ package dev.holdfast.swarm.core.peer;
 import java.util.Set;
 
 /**
- * What {@code whatif} takes away.
+ * The hypothetical failure for which {@code holdfast whatif} predicts the outcome.
  *
- * @param nodes by id
- * @param agents by name
- * @param witnesses as the configuration writes them
- * @param cutOff the ids of the nodes that lose the Swarm's network
- * @param masters the agents that hold a virtual address afterwards
+ * @param nodes the ids of the Swarm nodes that fail
+ * @param agents the names of the agents that fail
+ * @param witnesses the witnesses (outside hosts that agents probe to test their connectivity) that fail, as
+ *     written in the configuration
+ * @param cutOff the ids of the nodes that lose their connection to the Swarm's network
+ * @param masters the names of the agents that hold a virtual address after the failure
  */
 public record Loss(
         Set<String> nodes, Set<String> agents, Set<String> witnesses, Set<String> cutOff, Set<String> masters) {}

@@ -8,17 +8,22 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * One entry of the {@link MemberList}.
+ * One host in the replicated {@link MemberList}. A host that was removed with {@code holdfast forget} remains as
+ * a tombstone, so that merging a stale list cannot add it again.
  *
- * @param name its agent's name
- * @param generation grows when the host joins or is forgotten; odd while it is a member
- * @param revision grows when the host changes its details or its maintenance
+ * @param name the name of the host's agent
+ * @param generation a counter of joins and removals, which is odd while the host is a member and even once it is
+ *     forgotten
+ * @param revision a counter of changes to the details or the maintenance flag within one generation
+ * @param maintenance whether an operator has put the host into maintenance
  */
 public record Member(String name, long generation, long revision, Details details, boolean maintenance) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,253}");
 
-    /** The last step only breaks a tie, in the same way on every host. */
-    private static final Comparator<Member> AGE = Comparator.comparingLong(Member::generation)
+    /**
+     * Orders the versions of an entry. The last two keys only break ties, so that all hosts choose the same version.
+     */
+    private static final Comparator<Member> OLDEST_FIRST = Comparator.comparingLong(Member::generation)
             .thenComparingLong(Member::revision)
             .thenComparing(member -> member.details().toString())
             .thenComparing(Member::maintenance);
@@ -30,16 +35,16 @@ public record Member(String name, long generation, long revision, Details detail
     }
 
     /**
-     * What a host says about itself.
+     * The settings that a host publishes about itself.
      *
-     * @param addresses its own literal addresses; the first is the one to show
-     * @param port of its channel
-     * @param unicastIds the virtual router ids for which it needs adverts by unicast
-     * @param priority its lowest configured priority
-     * @param signs whether it signs its adverts
+     * @param addresses the host's own IP addresses; the first is used for display
+     * @param port the port of the host's peer channel
+     * @param unicastIds the virtual router ids for which the host needs VRRP adverts by unicast
+     * @param priority the host's lowest configured VRRP priority
+     * @param signs whether the host signs its VRRP adverts
      */
     public record Details(List<String> addresses, int port, List<Integer> unicastIds, int priority, boolean signs) {
-        /** The limit for one host. */
+        /** The maximum number of addresses of one host. */
         public static final int MAX_ADDRESSES = 8;
 
         public Details {
@@ -50,16 +55,19 @@ public record Member(String name, long generation, long revision, Details detail
             }
         }
 
+        /** Removes an IPv6 scope and normalises the notation. */
         private static String canonical(String address) {
             return InetAddress.ofLiteral(address.split("%", 2)[0]).getHostAddress();
         }
 
-        /** {@return whether this is one of its addresses} */
         public boolean has(InetAddress address) {
             return addresses.contains(canonical(address.getHostAddress()));
         }
 
-        /** {@return where to reach its channel} An IPv6 link-local address is useless without an interface. */
+        /**
+         * Returns the socket addresses of the peer channel. IPv6 link-local addresses are omitted, because they need an
+         * interface.
+         */
         public List<InetSocketAddress> endpoints() {
             return addresses.stream()
                     .map(InetAddress::ofLiteral)
@@ -68,18 +76,19 @@ public record Member(String name, long generation, long revision, Details detail
                     .toList();
         }
 
-        /** {@return whether both describe an agent at the same address and port} */
+        /** Returns whether the other agent listens on this agent's first address and port. */
         public boolean samePlaceAs(Details other) {
             return port == other.port && !addresses.isEmpty() && other.addresses.contains(addresses.getFirst());
         }
     }
 
-    /** {@return false if it was forgotten} The entry stays, or an old list would bring the host back. */
+    /** Returns whether the host is a member, as opposed to a tombstone. */
     public boolean present() {
         return generation % 2 == 1;
     }
 
+    /** Returns the newer of two entries for the same host. */
     Member merge(Member other) {
-        return AGE.compare(this, other) >= 0 ? this : other;
+        return OLDEST_FIRST.compare(this, other) >= 0 ? this : other;
     }
 }

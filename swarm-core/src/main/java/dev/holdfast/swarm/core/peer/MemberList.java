@@ -7,64 +7,70 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The hosts of a cluster. Every agent keeps a copy and merges the others' into it, in any order. So one host can make a
- * change, also while others are away. Pure.
+ * The replicated state of a Holdfast cluster: its hosts, the addresses that containers may claim, and the
+ * cluster-wide settings.
  *
- * @param entries by name, with the forgotten hosts
- * @param signing never goes back
- * @param addresses what labels may name, with the addresses that were taken back
- * @param settings at most one for each key
+ * <p>The list is an immutable state-based CRDT. Every agent keeps a replica and {@linkplain #merge merges} the
+ * other agents' replicas into it in any order, so any host can make a change even while others are down. The
+ * constructor keeps the newest of duplicate entries.
+ *
+ * @param entries the hosts, sorted by name, including tombstones of forgotten hosts
+ * @param signing the stage of the rollout of signed adverts, which only advances
+ * @param addresses the addresses that containers may claim, including tombstones of revoked addresses
+ * @param settings the cluster-wide settings, at most one for each key
  */
 public record MemberList(
         List<Member> entries, Signing signing, List<AllowedAddress> addresses, List<ClusterSetting> settings) {
-    /** The list of an agent that knows nobody. */
     public static final MemberList EMPTY = new MemberList(List.of(), Signing.OFF, List.of(), List.of());
 
-    /** The list must fit into one message. Further names are ignored. */
+    /**
+     * The maximum number of hosts, and of addresses, so that the list fits into one message. Further entries are
+     * ignored.
+     */
     public static final int MAX_ENTRIES = 128;
 
-    /** The steps to signed adverts. Hosts that are one step apart still hear each other. */
+    /** The stages of the rollout of signed VRRP adverts. Hosts in adjacent stages accept each other's adverts. */
     public enum Signing {
-        /** Signed adverts are understood, but not sent. */
+        /** Signed adverts are accepted, but not sent. */
         OFF,
-        /** They are sent, but not required. */
+        /** Signed adverts are sent, but not required. */
         STARTED,
-        /** All members send them, so others are refused. */
+        /** All members sign their adverts, so unsigned adverts are rejected. */
         REQUIRED
     }
 
     public MemberList {
-        SortedMap<String, Member> byName = new TreeMap<>();
-        for (Member entry : entries) {
-            if (byName.size() < MAX_ENTRIES || byName.containsKey(entry.name())) {
-                byName.merge(entry.name(), entry, Member::merge);
-            }
-        }
-        entries = List.copyOf(byName.values());
-        SortedMap<String, AllowedAddress> byAddress = new TreeMap<>();
-        for (AllowedAddress entry : addresses) {
-            if (byAddress.size() < MAX_ENTRIES || byAddress.containsKey(entry.address())) {
-                byAddress.merge(entry.address(), entry, AllowedAddress::merge);
-            }
-        }
-        addresses = List.copyOf(byAddress.values());
-        SortedMap<SettingKey, ClusterSetting> byKey = new TreeMap<>();
-        settings.forEach(setting -> byKey.merge(setting.key(), setting, BinaryOperator.maxBy(ClusterSetting.AGE)));
-        settings = List.copyOf(byKey.values());
+        entries = mergeByKey(entries, Member::name, Member::merge);
+        addresses = mergeByKey(addresses, AllowedAddress::address, AllowedAddress::merge);
+        settings = mergeByKey(settings, ClusterSetting::key, BinaryOperator.maxBy(ClusterSetting.AGE));
     }
 
-    /** {@return the cluster's setting, if one was ever made} */
+    private static <T, K extends Comparable<K>> List<T> mergeByKey(
+            List<T> items, Function<T, K> keyOf, BinaryOperator<T> newer) {
+        SortedMap<K, T> byKey = new TreeMap<>();
+        for (T item : items) {
+            K key = keyOf.apply(item);
+            if (byKey.size() < MAX_ENTRIES || byKey.containsKey(key)) {
+                byKey.merge(key, item, newer);
+            }
+        }
+        return List.copyOf(byKey.values());
+    }
+
+    /** Returns the cluster-wide setting, or empty if it was never set. */
     public Optional<ClusterSetting> setting(SettingKey key) {
         return settings.stream().filter(setting -> setting.key() == key).findFirst();
     }
 
     /**
-     * {@return the list with a changed setting}
+     * Returns a copy with a changed setting.
      *
-     * @param epochMillis lets the later change win, also if its host has missed earlier ones
+     * @param epochMillis the current time, used as the minimum generation so that the latest change wins even if its
+     *     host missed earlier ones
      */
     public MemberList set(SettingKey key, String value, String host, long epochMillis) {
         long generation = Math.max(
@@ -74,34 +80,39 @@ public record MemberList(
                 List.of(), signing, List.of(), List.of(new ClusterSetting(key, value, generation, host))));
     }
 
-    /** Saturates, because another host may have sent any number. */
+    /** Adds one without overflowing, because another host may have sent any number. */
     private static long increment(long counter) {
         return counter == Long.MAX_VALUE ? counter : counter + 1;
     }
 
     /**
-     * {@return a new list with only these members} Addresses and settings stay in use. Counters start again, so that all can be changed.
+     * Returns a list with only the named members and without tombstones. Allowed addresses and settings are
+     * retained. The counters are reset, so that an entry with a saturated counter can be changed again.
      *
-     * @param epochMillis a setting from before this time keeps its generation, so that it still wins against older ones
+     * @param epochMillis the current time; a setting keeps its generation unless that lies in the future
      */
-    public MemberList renewed(Set<String> keep, long epochMillis) {
-        return new MemberList(
-                members().stream()
-                        .filter(member -> keep.contains(member.name()))
-                        .map(member -> new Member(member.name(), 1, 0, member.details(), member.maintenance()))
-                        .toList(),
-                signing,
-                allowed().stream()
-                        .map(entry -> new AllowedAddress(entry.address(), entry.routerId(), 1))
-                        .toList(),
-                settings.stream()
-                        .map(old -> old.generation() <= epochMillis
-                                ? old
-                                : new ClusterSetting(old.key(), old.value(), 1, old.setBy()))
-                        .toList());
+    public MemberList renewed(Set<String> names, long epochMillis) {
+        List<Member> keptMembers = members().stream()
+                .filter(member -> names.contains(member.name()))
+                .map(member -> new Member(member.name(), 1, 0, member.details(), member.maintenance()))
+                .toList();
+        List<AllowedAddress> keptAddresses = allowed().stream()
+                .map(entry -> new AllowedAddress(entry.address(), entry.routerId(), 1))
+                .toList();
+        List<ClusterSetting> keptSettings = settings.stream()
+                .map(setting -> resetIfInFuture(setting, epochMillis))
+                .toList();
+        return new MemberList(keptMembers, signing, keptAddresses, keptSettings);
     }
 
-    /** {@return the list in which this host is in maintenance, or is not} */
+    private static ClusterSetting resetIfInFuture(ClusterSetting setting, long epochMillis) {
+        if (setting.generation() <= epochMillis) {
+            return setting;
+        }
+        return new ClusterSetting(setting.key(), setting.value(), 1, setting.setBy());
+    }
+
+    /** Returns a copy with the named host's maintenance flag set or cleared. */
     public MemberList withMaintenance(String name, boolean on) {
         return entry(name)
                 .filter(old -> old.maintenance() != on)
@@ -109,7 +120,7 @@ public record MemberList(
                 .orElse(this);
     }
 
-    /** {@return the addresses that labels may name} */
+    /** Returns the addresses that containers may claim. */
     public List<AllowedAddress> allowed() {
         return addresses.stream()
                 .filter(AllowedAddress::present)
@@ -117,21 +128,22 @@ public record MemberList(
                 .toList();
     }
 
-    /** {@return whether labels may name this address} */
+    /** Returns whether containers may claim the address. */
     public boolean allows(InetAddress address) {
         return allowed().stream().anyMatch(entry -> entry.address().equals(address.getHostAddress()));
     }
 
-    /** {@return the list in which labels may name this address, unless it is full} */
+    /** Returns a copy in which containers may claim the address, or this list if the limit of addresses is reached. */
     public MemberList allow(InetAddress address, int routerId) {
         return allows(address) || allowed().size() == AllowedAddress.MAX ? this : toggle(address, routerId);
     }
 
-    /** {@return the list in which they may not} */
+    /** Returns a copy in which the address is revoked. */
     public MemberList disallow(InetAddress address) {
         return allows(address) ? toggle(address, 1) : this;
     }
 
+    /** Increments the address's generation, which switches it between allowed and revoked. */
     private MemberList toggle(InetAddress address, int routerId) {
         String text = address.getHostAddress();
         long generation = addresses.stream()
@@ -143,45 +155,47 @@ public record MemberList(
                 List.of(), signing, List.of(new AllowedAddress(text, routerId, increment(generation))), List.of()));
     }
 
-    /** {@return the entries that are not forgotten} */
+    /** Returns the current members, without tombstones. */
     public List<Member> members() {
         return entries.stream().filter(Member::present).toList();
     }
 
-    /** {@return the entry with this name, also a forgotten one} */
+    /** Returns the entry with this name, which may be a tombstone. */
     public Optional<Member> entry(String name) {
         return entries.stream().filter(entry -> entry.name().equals(name)).findFirst();
     }
 
-    /** {@return whether a member has this name} */
+    /** Returns whether a current member has this name. */
     public boolean has(String name) {
         return entry(name).filter(Member::present).isPresent();
     }
 
-    /** {@return whether a member or a forgotten host has this address} */
+    /** Returns whether a member or a forgotten host has this address. */
     public boolean knows(InetAddress address) {
         return entries.stream().anyMatch(entry -> entry.details().has(address));
     }
 
-    /** {@return whether only forgotten hosts have this address} */
+    /** Returns whether only forgotten hosts have this address. */
     public boolean forgot(InetAddress address) {
         return knows(address)
                 && members().stream().noneMatch(member -> member.details().has(address));
     }
 
-    /** {@return the newest of both lists} */
+    /** Returns the union of both lists, with the newer version of each entry. */
     public MemberList merge(MemberList other) {
-        return new MemberList(
-                        Stream.concat(entries.stream(), other.entries.stream()).toList(),
-                        signing,
-                        Stream.concat(addresses.stream(), other.addresses.stream())
-                                .toList(),
-                        Stream.concat(settings.stream(), other.settings.stream())
-                                .toList())
-                .atLeast(other.signing);
+        MemberList merged = new MemberList(
+                concat(entries, other.entries),
+                signing,
+                concat(addresses, other.addresses),
+                concat(settings, other.settings));
+        return merged.atLeast(other.signing);
     }
 
-    /** {@return the list with a new or reinstalled host} It replaces a member at the same address. */
+    private static <T> List<T> concat(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
+    }
+
+    /** Returns a copy with a new or reinstalled host, which replaces any member at the same address and port. */
     public MemberList join(String name, Member.Details details) {
         MemberList next = this;
         for (Member member : members()) {
@@ -192,6 +206,7 @@ public record MemberList(
         return next.admit(name, details);
     }
 
+    /** Adds the host with the next odd generation, which supersedes every earlier entry of that name. */
     private MemberList admit(String name, Member.Details details) {
         long generation = entry(name)
                 .map(old -> increment(old.present() ? increment(old.generation()) : old.generation()))
@@ -199,7 +214,7 @@ public record MemberList(
         return with(new Member(name, generation, 0, details, false));
     }
 
-    /** {@return the list with what a running agent says about itself} A forgotten host that runs is a member again. */
+    /** Returns a copy with the current details of a running agent. An unknown or forgotten host becomes a member. */
     public MemberList describe(String name, Member.Details details) {
         Member old = entry(name).orElse(null);
         if (old == null) {
@@ -208,12 +223,13 @@ public record MemberList(
         if (!old.present()) {
             return admit(name, details);
         }
-        return old.details().equals(details)
-                ? this
-                : with(new Member(name, old.generation(), increment(old.revision()), details, old.maintenance()));
+        if (old.details().equals(details)) {
+            return this;
+        }
+        return with(new Member(name, old.generation(), increment(old.revision()), details, old.maintenance()));
     }
 
-    /** {@return the list without this member} */
+    /** Returns a copy in which the member is replaced by a tombstone. */
     public MemberList forget(String name) {
         return entry(name)
                 .filter(Member::present)
@@ -225,17 +241,14 @@ public record MemberList(
         return merge(new MemberList(List.of(entry), signing, List.of(), List.of()));
     }
 
-    /** {@return the list at this step of signing, unless it is further} */
-    public MemberList atLeast(Signing step) {
-        return step.compareTo(signing) > 0 ? new MemberList(entries, step, addresses, settings) : this;
+    /** Returns a copy at the given stage of signing, or this list if it has reached that stage already. */
+    public MemberList atLeast(Signing stage) {
+        return stage.compareTo(signing) > 0 ? new MemberList(entries, stage, addresses, settings) : this;
     }
 
-    /** {@return the list that requires signed adverts, once all members send them} */
+    /** Returns a copy that requires signed adverts if all members send them, and otherwise this list. */
     public MemberList finishSigning() {
-        return signing == Signing.STARTED
-                        && members().stream()
-                                .allMatch(member -> member.details().signs())
-                ? atLeast(Signing.REQUIRED)
-                : this;
+        boolean allSign = members().stream().allMatch(member -> member.details().signs());
+        return signing == Signing.STARTED && allSign ? atLeast(Signing.REQUIRED) : this;
     }
 }

@@ -8,15 +8,18 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The reply to a {@link PeerRequest}. */
+/**
+ * The reply of another agent (the peer) to a {@link PeerRequest}. Besides the reply type that it documents,
+ * every request can result in {@link Refused} or {@link NoAnswer}.
+ */
 public sealed interface PeerReply {
 
-    /** {@return a refusal; an empty detail defaults to the reason's text} */
+    /** Creates a refusal. An empty detail defaults to the reason's text. */
     static PeerReply refused(Reason reason, String detail) {
         return new Refused(reason.label(), detail.isEmpty() ? reason.text() : detail);
     }
 
-    /** {@return why the request failed, as text} */
+    /** Describes the failure, for a caller that did not get the reply type that it expected. */
     default String objection() {
         return switch (this) {
             case Refused(String reason, String detail) -> reason + (detail.isEmpty() ? "" : ", " + detail);
@@ -25,25 +28,26 @@ public sealed interface PeerReply {
         };
     }
 
+    /** The peer's current report. */
     record Report(AgentReport theirs) implements PeerReply {}
 
     /** The peer's status, and the time on its clock. */
     record Status(Document status, long epochSecond) implements PeerReply {}
 
-    /** The notes that the caller lacks. */
+    /** The entries of the event log that the caller lacks. */
     record Notes(Document letter) implements PeerReply {}
 
-    /** JSON that may be longer than a message. It travels compressed. */
+    /** A JSON document that may exceed the message size limit, and is therefore compressed on the wire. */
     record Document(String json) {}
 
-    /** The test packets that the peer listens for. */
+    /** The peer's results for one round of {@code holdfast doctor}'s network test. */
     record Probed(List<Packet> packets) implements PeerReply {
 
         /**
-         * One kind of test packet.
+         * The result for one kind of test packet.
          *
-         * @param arrived whether the other host's packet has arrived
-         * @param error the errno of sending this host's; 0 if it went out
+         * @param arrived whether the caller's packet has reached the peer
+         * @param error the errno from sending the peer's own packet, or 0 on success
          */
         public record Packet(String id, boolean arrived, int error) {}
     }
@@ -51,14 +55,15 @@ public sealed interface PeerReply {
     /** Whether the peer reached the manager. */
     record Reached(boolean answers) implements PeerReply {}
 
-    /** What the leader says of a node. */
+    /** The status of the requested node according to the leader of the peer's Swarm. */
     record Standing(String clusterId, NodeStatus standing) implements PeerReply {}
 
     /**
-     * The caller may join again, with the join token that it has saved.
+     * Permission for the caller to rejoin the Swarm with its saved join token.
      *
-     * @param asManager false if its node was demoted while it was away
-     * @param proof shows that a manager chose this role, and that the saved token is still valid
+     * @param asManager false if the caller's node was demoted during its absence
+     * @param managers the managers through which to join
+     * @param proof an HMAC that proves that a manager chose this role and that the saved token is still valid
      */
     record Admitted(boolean asManager, List<Endpoint> managers, String proof) implements PeerReply {
 
@@ -67,34 +72,39 @@ public sealed interface PeerReply {
         }
     }
 
+    /** The user-created objects in the peer's Swarm. */
     record Inventory(String clusterId, SwarmObjects inventory) implements PeerReply {}
 
-    /** It was done as asked. */
+    /** The peer has accepted or carried out the request. */
     record Done(String detail) implements PeerReply {}
 
-    /** The peer refuses, for a named reason. */
+    /** The peer has refused the request. The reason is a machine-readable label, and the detail is for operators. */
     record Refused(String reason, String detail) implements PeerReply {}
 
-    /** There was no answer, or none that could be understood. Never sent. */
+    /** No valid reply arrived. The caller creates this value locally; it is never sent. */
     record NoAnswer(String detail) implements PeerReply {}
 
     /**
-     * A node's status according to a leader, for an agent whose own engine has none.
+     * A node's status in the leader's list, for an agent whose own Docker daemon cannot reach that leader.
      *
-     * @param kind what the leader's list says
-     * @param demoted whether the node was last seen there as a worker by role, which only a person or an agent can cause
+     * @param demoted whether the node's last known role was worker, which means that an operator or an agent demoted
+     *     it
      */
     record NodeStatus(Kind kind, boolean demoted) {
 
-        /** {@return whether the leader lists this node as a reachable manager or a worker, so that it must not leave} */
+        /**
+         * Returns whether the leader lists the node as a reachable manager or as a worker, in which case it must not
+         * leave the Swarm.
+         */
         public boolean belongs() {
             return kind == Kind.REACHABLE || kind == Kind.WORKER;
         }
 
+        /** How the leader lists the node. */
         public enum Kind {
-            /** A manager that takes part in raft, and is reached. */
+            /** A Raft member that the leader reaches. */
             REACHABLE,
-            /** A member of raft that is not reached. */
+            /** A Raft member that the leader does not reach. */
             UNREACHABLE,
             /** A manager by role that is not a member of raft. */
             LIMBO,
@@ -109,10 +119,10 @@ public sealed interface PeerReply {
     record Members(MemberList theirs, Set<String> tokenIds) implements PeerReply {}
 
     /**
-     * What a new host needs to know.
+     * The configuration that a new host needs for {@code holdfast join}.
      *
-     * @param lines the settings that the hosts share, in HOCON
-     * @param running the members that answer now, with the peer itself
+     * @param lines the settings that all hosts share, in HOCON
+     * @param running the names of the members that currently respond, including the peer
      */
     record Settings(List<String> lines, MemberList members, List<String> running) implements PeerReply {
         public Settings {
@@ -122,11 +132,11 @@ public sealed interface PeerReply {
     }
 
     /**
-     * What healing would do on the peer's host.
+     * The peer's prediction of whether it would force a new cluster after a hypothetical failure.
      *
-     * @param afterSeconds from the loss to the force
-     * @param delay what it waits for besides the hold; null if nothing
-     * @param asks the agent that it would leave it to; null if none
+     * @param afterSeconds the time from the failure to the force
+     * @param delay the reason, if any, for waiting longer than {@code swarm.heal.hold}
+     * @param asks the agent, if any, that the peer would ask to heal instead
      */
     record Forecast(
             Verdict kind,
@@ -136,7 +146,7 @@ public sealed interface PeerReply {
             @Nullable Reason delay,
             @Nullable String asks)
             implements PeerReply {
-        /** As {@code heal status} names plans. */
+        /** The predicted decision. The labels match the plans in {@code holdfast heal status}. */
         public enum Verdict implements LabelledEnum {
             FORCE,
             WOULD_FORCE,

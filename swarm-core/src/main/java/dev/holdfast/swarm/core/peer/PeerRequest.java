@@ -5,91 +5,102 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What one agent asks of another. */
+/**
+ * A request that one agent (the caller) sends to another (the peer) over the authenticated peer channel. Unless
+ * a request documents another {@link PeerReply}, success is acknowledged with {@link PeerReply.Done}.
+ */
 public sealed interface PeerRequest {
 
-    /** Exchanges reports: answered with {@link PeerReply.Report}. */
+    /** Sends the caller's report. The reply is the peer's {@link PeerReply.Report}. */
     record Report(AgentReport mine) implements PeerRequest {}
 
-    /** This agent is being stopped on purpose, perhaps with its host: answered with {@link PeerReply.Done}. */
+    /** Announces that the caller is shutting down on purpose, possibly together with its host. */
     record Leaving() implements PeerRequest {}
 
-    /** An operator handed over this host's address, perhaps for maintenance: answered with {@link PeerReply.Done}. */
+    /** Announces that an operator has handed over the caller's virtual address, for example for maintenance. */
     record HandedOver() implements PeerRequest {}
 
-    /** An operator has ended this host's maintenance: answered with {@link PeerReply.Done}. */
+    /** Announces that an operator has ended the caller's maintenance. */
     record BackInService() implements PeerRequest {}
 
     /**
-     * Asks for the status that people read: answered with {@link PeerReply.Status}.
+     * Requests the peer's status for display. The reply is {@link PeerReply.Status}.
      *
-     * @param brief only what a view of many hosts needs
+     * @param brief whether to return only the fields that the cluster overview needs
      */
     record Status(boolean brief) implements PeerRequest {}
 
     /**
-     * One round of {@code doctor}'s test packets: answered with {@link PeerReply.Probed}.
+     * Runs one round of {@code holdfast doctor}'s network test. The reply is {@link PeerReply.Probed}.
      *
-     * @param from an address of the asking host
-     * @param to an address of the asked host
-     * @param token the same in all rounds of one measurement
-     * @param round from 0 on
-     * @param wanted the ids of the packets to send
+     * @param from an address of the caller
+     * @param to an address of the peer
+     * @param token an id that all rounds of one test share
+     * @param round the number of the round, starting at 0
+     * @param wanted the ids of the test packets that the peer should send
      */
     record Probe(String from, String to, int token, int round, List<String> wanted) implements PeerRequest {}
 
-    /** Probes a manager indirectly, as in SWIM: answered with {@link PeerReply.Reached}. */
+    /**
+     * Asks the peer to probe a manager on the caller's behalf, as in the SWIM protocol. The reply is
+     * {@link PeerReply.Reached}.
+     */
     record Reach(Endpoint manager) implements PeerRequest {}
 
-    /** Asks for a node's status in the leader's list: answered with {@link PeerReply.Standing}. */
+    /** Requests a node's status in the leader's node list. The reply is {@link PeerReply.Standing}. */
     record Standing(String nodeId) implements PeerRequest {}
 
     /**
-     * Asks a manager to prepare for the return of this host: answered with {@link PeerReply.Admitted}.
+     * Asks a manager to prepare the Swarm for the caller's rejoin. The reply is {@link PeerReply.Admitted}.
      *
-     * @param formerNodeId its former node id as a manager
-     * @param proof shows that the caller has the join token for managers, without revealing it
+     * @param formerNodeId the node id that the caller had as a manager
+     * @param proof an HMAC that proves that the caller has the manager join token, without revealing it
      */
     record Readmit(String formerNodeId, String proof) implements PeerRequest {}
 
-    /** Asks for the Swarm's objects: answered with {@link PeerReply.Inventory}. */
+    /** Requests the user-created objects of the peer's Swarm. The reply is {@link PeerReply.Inventory}. */
     record Inventory() implements PeerRequest {}
 
-    /** An operator gives up what a force has dropped: answered with {@link PeerReply.Done}. */
+    /** Announces that an operator has dismissed the list of changes that a forced new cluster dropped. */
     record Dismiss() implements PeerRequest {}
 
     /**
-     * Asks the agent with the newer copy to heal as if it were MASTER, for 15 s. Answered with {@link PeerReply.Done}.
+     * Authorises the peer, which has newer Raft state, to heal the Swarm for the next 15 seconds as if it were the
+     * VRRP MASTER.
      */
     record Heal() implements PeerRequest {}
 
-    /** Asks the healer to drain the caller's node for a restart of Docker: answered with {@link PeerReply.Done} once it is empty. */
+    /**
+     * Asks the peer to drain the caller's node before a restart of Docker. The request succeeds once the node has no
+     * tasks.
+     */
     record Drain() implements PeerRequest {}
 
-    /** The leader has decided to stop these tasks on the asked host: answered with {@link PeerReply.Done}. */
+    /** Warns that the leader has decided to stop these tasks on the peer's host. */
     record TasksEnd(List<String> tasks) implements PeerRequest {}
 
-    /** Exchanges notes for the history: answered with {@link PeerReply.Notes}. */
+    /** Exchanges entries of the replicated event log. The reply is {@link PeerReply.Notes}. */
     record Notes(PeerReply.Document letter) implements PeerRequest {}
 
     /**
-     * Exchanges the member lists: answered with {@link PeerReply.Members}.
+     * Exchanges member lists. The reply is {@link PeerReply.Members}.
      *
-     * @param tokenIds identify the tokens whose holders could have written to the list
+     * @param tokenIds the ids of the cluster tokens whose holders could have written to the list
      */
     record Members(MemberList mine, Set<String> tokenIds) implements PeerRequest {}
 
-    /** Asks what a new host needs to know: answered with {@link PeerReply.Settings}. */
+    /** Requests the configuration for a new host. The reply is {@link PeerReply.Settings}. */
     record Settings() implements PeerRequest {}
 
-    /** Adds a new or reinstalled host to the members: answered with {@link PeerReply.Done}. */
+    /** Adds a new or reinstalled host to the member list. */
     record Join(String name, Member.Details details) implements PeerRequest {}
 
     /**
-     * Asks what healing would do there: answered with {@link PeerReply.Forecast}. Changes nothing.
+     * Asks what the peer would do after a hypothetical failure, without side effects. The reply is
+     * {@link PeerReply.Forecast}.
      *
-     * @param master whether that host would hold a virtual address
-     * @param askedBy the MASTER that would ask it to heal; null if none would
+     * @param master whether the peer would hold a virtual address
+     * @param askedBy the VRRP MASTER, if any, that would ask the peer to heal
      */
     record WhatIf(Loss loss, boolean master, @Nullable String askedBy) implements PeerRequest {}
 }

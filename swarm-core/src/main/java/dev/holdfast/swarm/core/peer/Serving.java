@@ -8,20 +8,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an agent tells the others, so that addresses can follow services.
+ * The part of an {@link AgentReport} that describes how well a host can serve each virtual address. Agents
+ * compare these reports to move an address to a host where the service behind it works. Lists are truncated to
+ * fit into one message.
  *
- * @param ports the TCP ports that should answer on every node; null unless it sees a leader
+ * @param routers the virtual addresses that the host knows
+ * @param claims the addresses that the host's containers claim by label
+ * @param ports the ingress TCP ports, which should be open on every node; known only while the host sees a Swarm
+ *     leader
+ * @param sightings the results of this host's probes of other hosts' ports
  */
 public record Serving(
         List<Router> routers, List<Claim> claims, @Nullable List<Integer> ports, List<Sighting> sightings) {
-    /** Of an agent that does not watch Docker. */
+    /** The report of an agent that does not monitor Docker. */
     public static final Serving NONE = new Serving(List.of(), List.of(), null, List.of());
-    /** The limit for routers, and for claims. */
+    /** The maximum number of routers, and of claims. */
     public static final int MAX_ADDRESSES = 64;
-    /** The limit for the ports that count for one address. */
+    /** The maximum number of ports that are considered for one address. */
     public static final int MAX_PORTS = 16;
 
-    /** The limit for the addresses that one host probes. */
+    /** The maximum number of host addresses that one host probes. */
     public static final int MAX_SIGHTINGS = 8;
 
     public Serving {
@@ -30,7 +36,7 @@ public record Serving(
         ports = ports == null ? null : limited(ports.stream());
     }
 
-    /** {@return the lowest valid ports, each once} */
+    /** Returns the lowest {@value #MAX_PORTS} distinct valid ports, in ascending order. */
     public static List<Integer> limited(Stream<Integer> ports) {
         return ports.filter(port -> port > 0 && port <= 65_535)
                 .distinct()
@@ -39,7 +45,7 @@ public record Serving(
                 .toList();
     }
 
-    /** {@return this host's part in the election for an address} */
+    /** Returns the host's role in the VRRP election for the address. */
     public Part part(String address) {
         return routers.stream()
                 .filter(router -> router.address().equals(address))
@@ -48,12 +54,12 @@ public record Serving(
                 .orElse(Part.OUT);
     }
 
-    /** {@return the state of this host's best container for an address} */
+    /** Returns the state of the host's best container for the address. */
     public Claimant.State state(String address) {
         return bestState(claims.stream().filter(claim -> claim.address().equals(address)));
     }
 
-    /** {@return the best state among the claims of the service that owns the address} */
+    /** Returns the best state among the claims of the service that owns the address. */
     public static Claimant.State bestState(Stream<Claim> claims) {
         return claims.filter(Claim::owns)
                 .map(Claim::state)
@@ -61,7 +67,7 @@ public record Serving(
                 .orElse(Claimant.State.DOWN);
     }
 
-    /** {@return where this host is probed for a virtual address} */
+    /** Returns the host's own address in the network of a virtual address, where other hosts probe its ports. */
     public Optional<String> hostAddress(String address) {
         return routers.stream()
                 .filter(router -> router.address().equals(address))
@@ -70,44 +76,49 @@ public record Serving(
     }
 
     /**
-     * A virtual address on one host.
+     * The virtual router for one address on one host.
      *
-     * @param hostAddress the host's own address in that network; null if it has none
+     * @param hostAddress the host's own address in the same network, if it has one
      */
     public record Router(
             String address, Kind kind, Part part, @Nullable String hostAddress) {}
 
-    /** Where an address comes from. */
+    /** The origin of a virtual address. */
     public enum Kind {
-        /** An instance with {@code track.swarm}. It always has a holder. */
+        /** The address belongs to a configured VRRP instance with {@code track.swarm}. Some host always holds it. */
         CONFIGURED,
-        /** The same, and labels may name it. */
+        /** The address belongs to a configured VRRP instance, and containers may also claim it. */
         SHARED,
-        /** It is only there for labels. */
+        /** The address exists only for containers to claim. */
         SERVICE,
-        /** It is allowed, but this host can't make an instance for it. */
+        /** Containers may claim the address, but this host cannot create a VRRP instance for it. */
         UNUSABLE
     }
 
-    /** A host's part in the election for an address. */
+    /** A host's role in the VRRP election for an address. */
     public enum Part {
+        /** The host is MASTER. */
         HOLDS,
+        /** The host is BACKUP and ready to take over. */
         STANDS_BY,
-        /** It takes the address only if no other host does. */
+        /** The host takes the address only if no other host does. */
         LAST_RESORT,
+        /** The host does not take part in the election. */
         OUT;
 
-        /** {@return whether another host may leave the address to this one} */
+        /** Returns whether other hosts can rely on this host to take the address. */
         public boolean counts() {
             return this == HOLDS || this == STANDS_BY;
         }
     }
 
     /**
-     * A container's wish for an allowed address.
+     * A container's claim to an allowed address. See {@link Claimant}.
      *
-     * @param owns whether its host takes its service for the address's owner
-     * @param created in seconds since 1970
+     * @param inSwarm whether the container is a Swarm task
+     * @param owns whether the host considers the container's service the owner of the address
+     * @param created the container's creation time, in seconds since the Unix epoch
+     * @param ports the container's TCP ports that other hosts can probe
      */
     public record Claim(
             String address,
@@ -121,12 +132,15 @@ public record Serving(
             ports = limited(ports.stream());
         }
 
-        /** {@return who competes for the address} Outside a Swarm, the copies of one service may have any names. */
+        /**
+         * Returns a key that groups claims by competing service. All standalone containers share one key, because
+         * replicas on different hosts may have any names.
+         */
         public String party() {
             return inSwarm ? service : "";
         }
     }
 
-    /** The result of probing one address of another host. */
+    /** The ports that did and did not accept a connection at one address of another host. */
     public record Sighting(String hostAddress, List<Integer> answering, List<Integer> silent) {}
 }

@@ -2,7 +2,10 @@ package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
-/** What can be set. Any host with the token can set these, so none may ever name a command or a file. */
+/**
+ * The settings that {@code holdfast set} can change for the whole cluster. Every host with the cluster token can
+ * change them, so for security none may ever name a command or a file.
+ */
 public enum SettingKey implements LabelledEnum {
     POLICY("swarm.heal.policy"),
     WITNESSES("swarm.heal.witnesses"),
@@ -14,7 +17,7 @@ public enum SettingKey implements LabelledEnum {
         this.path = path;
     }
 
-    /** {@return the key that overrides it in a host's file} */
+    /** Returns the key in a host's configuration file that overrides this setting. */
     public String path() {
         return path;
     }

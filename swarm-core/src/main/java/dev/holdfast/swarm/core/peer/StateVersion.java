@@ -1,14 +1,16 @@
 package dev.holdfast.swarm.core.peer;
 
 /**
- * How new a manager's copy of the cluster is. Of two copies that are no longer in touch, the greater one has the newer state.
+ * The version of a manager's Raft state. Agents compare versions to find which of two disconnected managers has
+ * the newer state. The epoch is compared first, because Raft indexes diverge after a force
+ * ({@code docker swarm init --force-new-cluster}).
  *
- * @param epoch the number of the last force, by any agent, in this copy's history; 0 before the first
- * @param index the greatest index of raft that this node's engine showed while it had a leader; 0 if it never did
+ * @param epoch the sequence number of the last force, by any agent, in this state's history; 0 before the first
+ * @param index the highest Raft index that this node reported while it had a leader; 0 if it never had one
  */
 public record StateVersion(long epoch, long index) implements Comparable<StateVersion> {
 
-    /** Nothing is known. */
+    /** The lowest version, which a node has before it first sees a leader. */
     public static final StateVersion NONE = new StateVersion(0, 0);
 
     /** The greatest epoch that an agent adopts, so that adding one cannot overflow. */

@@ -1,6 +1,6 @@
 /**
- * The messages between agents about the Swarm. Transport and authentication are
- * elsewhere.
+ * The messages that agents exchange, and the state that they replicate. The {@code peer-channel} module provides
+ * transport and authentication.
  */
 @NullMarked
 package dev.holdfast.swarm.core.peer;

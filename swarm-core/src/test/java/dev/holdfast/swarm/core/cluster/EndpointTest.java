@@ -6,7 +6,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the parsing and formatting of {@link Endpoint}. */
 class EndpointTest {
+    private static final int DEFAULT_PORT = 7;
 
     @ParameterizedTest
     @CsvSource({
@@ -17,9 +19,12 @@ class EndpointTest {
         "fd00::1, fd00::1, 7",
         "manager.example:1, manager.example, 1"
     })
-    void anAddressIsRead(String text, String host, int port) {
-        assertThat(Endpoint.parse(text, 7)).isEqualTo(new Endpoint(host, port));
-        assertThat(Endpoint.parse(String.valueOf(Endpoint.parse(text, 7)), 9)).isEqualTo(new Endpoint(host, port));
+    void parsesHostAndOptionalPort(String text, String host, int port) {
+        Endpoint expected = new Endpoint(host, port);
+        assertThat(Endpoint.parse(text, DEFAULT_PORT)).isEqualTo(expected);
+        assertThat(Endpoint.parse(expected.toString(), Endpoint.SWARM_PORT))
+                .as("round trip")
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -35,7 +40,7 @@ class EndpointTest {
                 "a:70000",
                 "[fd00::1"
             })
-    void whatIsNoAddressIsNone(String text) {
+    void rejectsMalformedAndWildcardAddresses(String text) {
         assertThat(Endpoint.parse(text, 2377)).isNull();
     }
 }

@@ -2,33 +2,46 @@ package dev.holdfast.swarm.core.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Arrays;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
+/** Tests the comparison of two Swarm inventories. */
 class SwarmObjectsTest {
 
-    /** Each word is an id and, after it, a fingerprint of one digit. */
-    private static SwarmObjects of(String words) {
-        return new SwarmObjects(Arrays.stream(words.split(" "))
-                .map(word -> new SwarmObjects.Item("service", word.substring(0, 1), word.substring(0, 1), word))
-                .toList());
+    private static final SwarmObjects.Item WEB = new SwarmObjects.Item("service", "s1", "web", "original");
+    private static final SwarmObjects.Item DB = new SwarmObjects.Item("service", "s2", "db", "original");
+    private static final SwarmObjects.Item CHANGED_DB = new SwarmObjects.Item("service", "s2", "db", "changed");
+
+    @Test
+    void findsNothingInEqualInventories() {
+        assertThat(inventory(WEB, DB).missingFrom(inventory(WEB, DB))).isEmpty();
+        assertThat(inventory(WEB, DB).differencesTo(inventory(WEB, DB))).isEmpty();
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "a1 b1, a1 b1, '', ''",
-        "a1 b1, a1, b, b",
-        "a1, a1 b1, '', b",
-        "a1 b1, a1 b2, b, b",
-        "a1 b2, a1 b1, b, b"
-    })
-    void anObjectThatDiffersMayBeNewerOnEitherSide(String here, String there, String missing, String different) {
-        assertThat(of(here).missingFrom(of(there)))
-                .extracting(SwarmObjects.Item::name)
-                .containsExactly(missing.lines().toArray(String[]::new));
-        assertThat(of(here).differencesTo(of(there)))
-                .extracting(SwarmObjects.Item::name)
-                .containsExactly(different.lines().toArray(String[]::new));
+    @Test
+    void reportsObjectThatOtherSideLacks() {
+        assertThat(inventory(WEB, DB).missingFrom(inventory(WEB))).containsExactly(DB);
+        assertThat(inventory(WEB, DB).differencesTo(inventory(WEB))).containsExactly(DB);
+    }
+
+    @Test
+    void reportsExtraObjectOfOtherSideOnlyAsDifference() {
+        assertThat(inventory(WEB).missingFrom(inventory(WEB, DB))).isEmpty();
+        assertThat(inventory(WEB).differencesTo(inventory(WEB, DB))).containsExactly(DB);
+    }
+
+    @Test
+    void reportsChangedObjectOnBothSides() {
+        SwarmObjects original = inventory(WEB, DB);
+        SwarmObjects changed = inventory(WEB, CHANGED_DB);
+
+        assertThat(original.missingFrom(changed)).containsExactly(DB);
+        assertThat(original.differencesTo(changed)).containsExactly(DB);
+        assertThat(changed.missingFrom(original)).containsExactly(CHANGED_DB);
+        assertThat(changed.differencesTo(original)).containsExactly(CHANGED_DB);
+    }
+
+    private static SwarmObjects inventory(SwarmObjects.Item... items) {
+        return new SwarmObjects(List.of(items));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the syntax of the items in {@code swarm.heal.witnesses}. */
 class SwarmConfigTest {
 
     @ParameterizedTest
@@ -17,7 +18,7 @@ class SwarmConfigTest {
                 "tcp:[fd00::1]:53",
                 "tcp:dns.example:53"
             })
-    void aWitnessIsReadAndWrittenBack(String text) {
+    void parsesAndFormatsWitness(String text) {
         assertThat(Witness.parse(text)).hasToString(text);
     }
 
@@ -33,7 +34,7 @@ class SwarmConfigTest {
                 "tcp:",
                 "udp:10.0.0.1:53"
             })
-    void whatIsNoWitnessIsNone(String text) {
+    void rejectsMalformedAndUnusableWitnesses(String text) {
         assertThat(Witness.parse(text)).isNull();
     }
 }

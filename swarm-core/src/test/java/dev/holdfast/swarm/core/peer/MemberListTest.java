@@ -6,22 +6,24 @@ import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests that replicas of a {@link MemberList} converge, whatever the order of merges. */
 class MemberListTest {
-    private static final List<String> HOSTS = List.of("a", "b", "c", "d", "e", "f", "g");
+    private static final Member.Details HOST_A = details("10.0.0.1", /* signs= */ false);
+    private static final Member.Details HOST_B = details("10.0.0.2", /* signs= */ false);
+    private static final Member.Details HOST_C = details("10.0.0.3", /* signs= */ false);
+    private static final MemberList TWO_HOSTS =
+            MemberList.EMPTY.join("a", HOST_A).join("b", HOST_B);
 
-    private static Member.Details at(String name, boolean signs) {
-        return new Member.Details(List.of("10.0.0." + (int) name.charAt(0)), 9652, List.of(), 100, signs);
+    private static Member.Details details(String address, boolean signs) {
+        return new Member.Details(List.of(address), /* port= */ 9652, List.of(), /* priority= */ 100, signs);
     }
 
-    private static MemberList join(MemberList list, String names) {
-        for (String name : HOSTS.stream().filter(names::contains).toList()) {
-            list = list.join(name, at(name, false));
-        }
-        return list;
+    private static Member.Details signing(Member.Details host) {
+        return details(host.addresses().getFirst(), /* signs= */ true);
     }
 
     @Test
-    void aHostThatWasAwayLearnsTheLatestWordOnAnAddress() {
+    void keepsLatestChangeOfAllowedAddressWhenMerging() {
         InetAddress address = InetAddress.ofLiteral("10.0.0.53");
         MemberList allowed = MemberList.EMPTY.allow(address, 53);
         MemberList removed = allowed.disallow(address);
@@ -31,30 +33,32 @@ class MemberListTest {
         assertThat(removed.merge(allowed).allowed()).isEmpty();
         assertThat(removed.allow(address, 7).merge(removed).merge(allowed).allowed())
                 .containsExactly(new AllowedAddress("10.0.0.53", 7, 3));
-        MemberList elsewhere = MemberList.EMPTY.allow(address, 54);
-        assertThat(allowed.merge(elsewhere)).isEqualTo(elsewhere.merge(allowed));
+        MemberList otherRouterId = MemberList.EMPTY.allow(address, 54);
+        assertThat(allowed.merge(otherRouterId)).isEqualTo(otherRouterId.merge(allowed));
     }
 
     @Test
-    void anOldListBringsBackNeitherAHostNorUnsignedAdverts() {
-        MemberList old = join(MemberList.EMPTY, "abc");
-        MemberList now = old.forget("c").atLeast(MemberList.Signing.REQUIRED);
-        assertThat(now.merge(old)).isEqualTo(old.merge(now)).isEqualTo(now);
-        assertThat(now.describe("c", at("c", false)).merge(now).has("c")).isTrue();
+    void ignoresForgottenHostAndEarlierSigningStageOfStaleList() {
+        MemberList stale = TWO_HOSTS.join("c", HOST_C);
+        MemberList current = stale.forget("c").atLeast(MemberList.Signing.REQUIRED);
+        assertThat(current.merge(stale)).isEqualTo(stale.merge(current)).isEqualTo(current);
+        assertThat(current.describe("c", HOST_C).merge(current).has("c"))
+                .as("a forgotten host that runs again is a member")
+                .isTrue();
     }
 
     @Test
-    void aHostWithANewNameReplacesItsOldEntry() {
-        assertThat(join(MemberList.EMPTY, "ab").describe("z", at("b", false)).members())
+    void replacesEntryOfRenamedHost() {
+        assertThat(TWO_HOSTS.describe("z", HOST_B).members())
                 .extracting(Member::name)
                 .containsExactly("a", "z");
     }
 
     @Test
-    void signaturesAreRequiredOnlyWhenAllMembersSendThem() {
-        MemberList list =
-                join(MemberList.EMPTY, "ab").atLeast(MemberList.Signing.STARTED).describe("a", at("a", true));
+    void requiresSignaturesOnlyOnceAllMembersSign() {
+        MemberList list = TWO_HOSTS.atLeast(MemberList.Signing.STARTED).describe("a", signing(HOST_A));
         assertThat(list.finishSigning().signing()).isEqualTo(MemberList.Signing.STARTED);
-        assertThat(list.describe("b", at("b", true)).finishSigning().signing()).isEqualTo(MemberList.Signing.REQUIRED);
+        assertThat(list.describe("b", signing(HOST_B)).finishSigning().signing())
+                .isEqualTo(MemberList.Signing.REQUIRED);
     }
 }
