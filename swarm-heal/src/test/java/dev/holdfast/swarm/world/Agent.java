@@ -3,39 +3,42 @@ package dev.holdfast.swarm.world;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Question;
 
-/** The software under test, on one host. It is killed without a word: all it must keep is on the host's disk. */
+/**
+ * The {@link Simulation}'s view of the Holdfast agent on one host. An agent may be killed at any time without
+ * notice, and only the files on its host's disk survive.
+ */
 interface Agent {
 
-    /** Starts one on each host, and again after it was killed. */
+    /** Creates an agent when a host boots, and again after each crash. */
     @FunctionalInterface
     interface Starter {
         Agent start(AgentProcess process);
     }
 
-    /** One round; {@return nanoseconds until the next} */
+    /** Runs one reconciliation round, and returns the delay until the next round in nanoseconds. */
     long step();
 
-    /** This host has a virtual address now, or none. */
-    void master(boolean is);
+    /** Notifies the agent whether its host is the VRRP MASTER of any virtual address. */
+    void master(boolean master);
 
-    /** An operator sets the policy {@code observe}, or takes that back. */
-    void observe(boolean only);
+    /** Switches the healing policy to {@code observe} or back, as an operator would. */
+    void observe(boolean observeOnly);
 
-    /** An event of the engine. */
+    /** Delivers an event from the local Docker daemon. */
     void changed(Question.Change change);
 
-    /** Each second, whatever the agent is doing: time for what it sends to the others. */
+    /** Sends the agent's report to its peers. Called once per simulated second, even while the agent is busy. */
     void second();
 
-    /** {@return whether it acts, or waits to} That only keeps the world going; no verdict rests on it. */
+    /** Returns whether an action is running or pending. This only prolongs the run; no invariant depends on it. */
     boolean isBusy();
 
-    /** An operator runs {@code holdfast heal now}. Blocks until the order has ended. */
+    /** Simulates {@code holdfast heal now}, and blocks until the request has completed. */
     void healNow();
 
-    /** {@return whether its status shows a refusal for one of these reasons} */
+    /** Returns whether the agent's status shows a refusal for any of the given reasons. */
     boolean refuses(Reason... reasons);
 
-    /** {@return whether its status names the config as a dropped change} */
+    /** Returns whether the agent's status lists the config from {@link Fault.Kind#CONFIG} as a dropped change. */
     boolean namesDroppedConfig();
 }

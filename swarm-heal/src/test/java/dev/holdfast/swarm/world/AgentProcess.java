@@ -7,39 +7,53 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** One run of an agent, from its start until it is killed: its threads and its clock. */
+/**
+ * A simulated operating system process that runs an agent or the agent's watchdog. It gives the production code
+ * its threads and its clock on top of {@link Timeline}, schedules the reconciliation rounds, and injects
+ * crashes. Times are in milliseconds unless a name states otherwise.
+ */
 final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
 
-    /** Rounds begin on a grid of so many milliseconds, as on a busy host, and of twice that where nothing is to heal. So one round sees many answers. */
-    private static final long GRID = 1001;
+    /**
+     * Rounds start only at multiples of this period, so that one round sees several query results, as on a busy
+     * host.
+     */
+    private static final long ROUND_PERIOD = 1001;
 
-    /** The same around a call, where Swarm and the agent race. */
-    private static final long FINE_GRID = 50;
+    /** The shorter period that applies after an action or a start, when the agent races with Swarm. */
+    private static final long FINE_ROUND_PERIOD = 50;
 
+    private static final long FINE_PERIOD_AFTER_ACTION = 6000;
+    private static final long FINE_PERIOD_AFTER_START = 1000;
+    private static final long CRASH_PRONE_AFTER_ACTION = 30_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int MAX_CRASHES = 4;
 
     final Host host;
     Agent agent;
     private final Timeline time;
+    /** A random offset that keeps the rounds of different hosts from being aligned. */
     private final long phase;
+
     private final long startedAt;
     private long lastRoundAt;
-    private long roundAt = Long.MAX_VALUE;
+    private long nextRoundAt = Long.MAX_VALUE;
 
-    /** No two readings of the clock are the same. */
-    private long readings;
+    /** Added to the clock, so that no two readings are equal. */
+    private long clockReadings;
 
     AgentProcess(Host host) {
         this.host = host;
         this.time = host.world.time;
         this.startedAt = time.now();
-        this.phase = host.random.nextLong(GRID);
+        this.phase = host.random.nextLong(ROUND_PERIOD);
     }
 
-    /** Without this it is the agent's watchdog. */
+    /** Starts an agent in this process. A watchdog's process does not call this method. */
     void startAgent() {
         start(() -> {
             agent = host.world.starter.start(this);
@@ -48,75 +62,91 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
         });
     }
 
+    /** Schedules a round as soon as possible. */
     void wake() {
-        roundIn(0);
+        scheduleRound(0);
     }
 
-    private void roundIn(long millis) {
-        long grid = time.now() - host.actedAt < 6000 || time.now() - startedAt < 1000
-                ? FINE_GRID
-                : host.master && !host.docker.session ? GRID : 2 * GRID;
-        long at = Math.ceilDiv(Math.max(time.now() + millis, lastRoundAt + 1) - phase, grid) * grid + phase;
-        if (at < roundAt) {
-            roundAt = at;
-            time.at(at, this, () -> {
-                if (roundAt == at) {
-                    roundAt = Long.MAX_VALUE;
+    private void scheduleRound(long millis) {
+        long period = roundPeriod();
+        long earliest = Math.max(time.now() + millis, lastRoundAt + 1);
+        long startAt = Math.ceilDiv(earliest - phase, period) * period + phase;
+        if (startAt < nextRoundAt) {
+            nextRoundAt = startAt;
+            time.at(startAt, this, () -> {
+                // Skip this round if an earlier one has replaced it.
+                if (nextRoundAt == startAt) {
+                    nextRoundAt = Long.MAX_VALUE;
                     host.world.rounds++;
-                    lastRoundAt = at;
-                    roundIn(1 + agent.step() / 1_000_000);
+                    lastRoundAt = startAt;
+                    scheduleRound(1 + agent.step() / NANOS_PER_MILLI);
                 }
             });
         }
     }
 
-    /** The place between two steps. */
+    private long roundPeriod() {
+        if (time.now() - host.actedAt < FINE_PERIOD_AFTER_ACTION || time.now() - startedAt < FINE_PERIOD_AFTER_START) {
+            return FINE_ROUND_PERIOD;
+        }
+        boolean mayHaveToHeal = host.master && !host.docker.session;
+        return mayHaveToHeal ? ROUND_PERIOD : 2 * ROUND_PERIOD;
+    }
+
+    /** Returns n for a one-in-n chance of a crash. Crashes are most likely during and just after an action. */
+    private int crashOdds() {
+        if (time.work().acts) {
+            return 30;
+        }
+        return time.now() - host.actedAt < CRASH_PRONE_AFTER_ACTION ? 300 : 10_000;
+    }
+
+    /** Crashes the agent at random if the scenario allows that, and unwinds the caller if this process is dead. */
     void mayCrash() {
-        if (this == host.process && host.crashes < MAX_CRASHES && host.world.scenario.has(Scenario.Trait.CRASHES)) {
-            int odds = time.work().acts ? 30 : time.now() - host.actedAt < 30_000 ? 300 : 10_000;
-            if (host.random.nextInt(odds) == 0) {
-                host.crash();
-            }
+        boolean crashAllowed =
+                this == host.process && host.crashes < MAX_CRASHES && host.world.scenario.has(Scenario.Trait.CRASHES);
+        if (crashAllowed && host.random.nextInt(crashOdds()) == 0) {
+            host.crash();
         }
         if (hasEnded()) {
             throw new Timeline.Killed();
         }
     }
 
-    /** A step that takes so long. */
+    /** Simulates a blocking call of the given duration. */
     void pass(long millis) {
         mayCrash();
         time.work().owed += millis;
         catchUp();
     }
 
-    /** A step of some milliseconds. They are left out where nothing depends on them, which saves a change of threads. */
+    /** Simulates a fast call. The latency only matters during an action, and is otherwise skipped for speed. */
     void passBriefly() {
         pass(time.work().acts ? 1 + host.random.nextInt(30) : 0);
     }
 
-    /** Waits for the disk, now that no lock is held. */
+    /** Sleeps for the disk latency that was deferred. The caller must not hold a lock. */
     void catchUp() {
-        long owed = time.work().owed;
-        if (owed > 0) {
+        long deferred = time.work().owed;
+        if (deferred > 0) {
             time.work().owed = 0;
-            time.pass(owed, this);
+            time.pass(deferred, this);
         }
     }
 
-    /** {@return what another process answers in time; null if nothing} */
-    <T> T await(AgentProcess other, Duration within, Supplier<T> answer) {
-        List<T> answers = new ArrayList<>(1);
+    /** Runs the call in another process and returns the result, or empty if the timeout expires first. */
+    <T> Optional<T> await(AgentProcess remote, Duration timeout, Supplier<T> call) {
+        List<T> results = new ArrayList<>(1);
         time.join(
                 List.of(() -> {
-                    T value = answer.get();
-                    other.catchUp();
-                    answers.add(value);
+                    T value = call.get();
+                    remote.catchUp();
+                    results.add(value);
                 }),
-                other,
-                within.toMillis(),
+                remote,
+                timeout.toMillis(),
                 this);
-        return answers.isEmpty() ? null : answers.getFirst();
+        return results.stream().findFirst();
     }
 
     @Override
@@ -133,9 +163,9 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
         List<R> results = new ArrayList<>(Collections.nCopies(items.size(), null));
         List<Runnable> tasks = new ArrayList<>();
         for (T item : items) {
-            int place = tasks.size();
+            int index = tasks.size();
             tasks.add(() -> {
-                results.set(place, work.apply(item));
+                results.set(index, work.apply(item));
                 catchUp();
             });
         }
@@ -145,7 +175,7 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
 
     @Override
     public long nanos() {
-        return host.nanos() + ++readings;
+        return host.nanos() + ++clockReadings;
     }
 
     @Override
@@ -155,6 +185,6 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
 
     @Override
     public void sleep(long nanos) {
-        pass(Math.ceilDiv(nanos, 1_000_000));
+        pass(Math.ceilDiv(nanos, NANOS_PER_MILLI));
     }
 }

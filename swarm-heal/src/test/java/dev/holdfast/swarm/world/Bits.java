@@ -2,7 +2,10 @@ package dev.holdfast.swarm.world;
 
 import java.util.stream.IntStream;
 
-/** Sets of hosts, host n as bit n: worlds are asked who reaches whom all the time. */
+/**
+ * Operations on a set of host numbers that is stored in an {@code int}, with bit n for host n. The simulation
+ * uses bit sets for speed, because it recomputes which hosts reach each other in every simulated second.
+ */
 public final class Bits {
 
     private Bits() {}
@@ -19,13 +22,13 @@ public final class Bits {
         return Integer.bitCount(set);
     }
 
-    /** {@return the hosts from 1 to that} */
+    /** Returns the set of hosts 1 to {@code last}, inclusive. */
     static int upTo(int last) {
         return (2 << last) - 2;
     }
 
-    /** {@return its members in order} */
+    /** Returns the hosts of the set in ascending order. */
     public static IntStream stream(int set) {
-        return IntStream.range(0, 32).filter(host -> has(set, host));
+        return IntStream.range(0, Integer.SIZE).filter(host -> has(set, host));
     }
 }

@@ -3,67 +3,79 @@ package dev.holdfast.swarm.world;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/** One history of the Swarm, kept by a raft group. A force begins another one: what the old group decides from then on is lost, or what the new one does. */
+/**
+ * A Raft group of the simulated Swarm, with its committed state and its leader. Each force
+ * ({@code docker swarm init --force-new-cluster}) forks a new branch from the forced manager's state. Several
+ * branches can be alive during a partition, but the changes of only one survive. {@link Raft} updates the
+ * fields; times are simulated milliseconds.
+ */
 final class Branch {
-    final Branch parent;
+    private final Optional<Branch> parent;
 
-    /** Who was forced, null for the first. */
-    final Docker root;
+    /** The daemon whose force created this branch; empty for the initial branch. */
+    final Optional<Docker> root;
 
-    /** When that force ended. */
     final long bornAt;
 
     Store store;
 
-    /** Whether an operator made the force that began it. */
+    /** Whether an operator, rather than an agent, issued the force. */
     boolean byHand;
 
-    /** Null while there is none. */
+    @Nullable
     Docker leader;
 
-    /** The members that the leader reaches, as bits. */
+    /** The members that the leader reaches, as a {@link Bits} set. */
     int reached;
 
-    /** When there was last a leader with a quorum. */
+    /** When this branch last had a leader with a quorum. */
     long ledAt;
 
-    /** When the members that could will elect one, 0 if none can. */
-    long electsAt;
+    /** When the current election completes; empty while no election is in progress. */
+    OptionalLong electsAt = OptionalLong.empty();
 
-    /** The last leader, which has lost its quorum; until then it has not noticed. */
+    /** A former leader that has lost its quorum, and does not notice that before {@link #deposedUntil}. */
+    @Nullable
     Docker deposed;
 
     long deposedUntil;
 
-    /** When the leader gives up each node that it does not hear, by id. */
+    /** When the leader will mark each disconnected node as down, by node ID. */
     final Map<String, Long> downAt = new HashMap<>();
 
-    /** The old task whose end each new one waits for, by id. A new leader forgets these waits. */
+    /** Maps the ID of a new task to the ID of the old task that must end first. An election clears the map. */
     final Map<String, String> awaited = new HashMap<>();
 
-    /** The hosts that an operator has drained in this history. */
+    /** The hosts that an operator has drained on this branch. */
     final Set<Host> drained = new HashSet<>();
 
-    Branch(Branch parent, Docker root, Store store, long now) {
+    static Branch initial(Store store) {
+        return new Branch(Optional.empty(), Optional.empty(), store, 0);
+    }
+
+    /** Creates the branch that results from forcing the given daemon. */
+    Branch fork(Docker forced, Store forcedStore, long now) {
+        return new Branch(Optional.of(this), Optional.of(forced), forcedStore, now);
+    }
+
+    private Branch(Optional<Branch> parent, Optional<Docker> forcedDaemon, Store store, long now) {
         this.parent = parent;
-        this.root = root;
+        this.root = forcedDaemon;
         this.store = store;
         this.bornAt = now;
         this.ledAt = now;
         store.nodes().stream()
-                .filter(node -> node.isDrainedByOperator() && node.id().equals(node.host().docker.nodeId))
+                .filter(node -> node.isDrainedByOperator() && node.isCurrent())
                 .forEach(node -> drained.add(node.host()));
     }
 
-    /** {@return whether this history comes from that one, by one force or several} */
+    /** Returns whether this branch was forked from the other branch, directly or through several forces. */
     boolean follows(Branch other) {
-        for (Branch b = parent; b != null; b = b.parent) {
-            if (b == other) {
-                return true;
-            }
-        }
-        return false;
+        return parent.isPresent() && (parent.get() == other || parent.get().follows(other));
     }
 }

@@ -11,10 +11,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Judges each change that reaches an engine or a kernel. Of the product it takes only the figures of the limits. */
+/**
+ * Checks the invariants of every operation that an agent sends to the simulated Docker daemon or kernel. The
+ * operation must have been journaled, be allowed by the configuration, not be premature, stay within its rate
+ * limit, and not cost the quorum. Apart from the rate limits, the checks are independent of the production code.
+ * Times are in milliseconds.
+ */
 final class CallJudge {
 
-    /** What reaches the engine or the kernel, and the actions in the journal that announce it. */
+    /** The kinds of operation, each with the label of the action that must announce it in the journal. */
     enum Change {
         FORCE("force"),
         RESTART("restart-engine"),
@@ -39,62 +44,63 @@ final class CallJudge {
         private final String action;
 
         Change(String action) {
-
             this.action = action;
         }
     }
 
+    /** A past operation. {@code refused} means that Docker was rejecting all changes at the time. */
     private record Made(Host host, Change change, String subject, long at, AgentProcess by, boolean refused) {}
 
-    /** Less what the clocks drift. */
+    /** One hour, less a margin for clock drift. */
     private static final long HOUR = 3_599_000;
 
-    /** Each force stops tasks, so at most three may come within this time. */
-    private static final long COOLDOWN = 600_000;
+    /** Each force stops tasks, so only {@link #MAX_FORCES_PER_COOLDOWN} are allowed within this period. */
+    private static final long FORCE_COOLDOWN = 600_000;
 
-    /** Managers were measured to return by themselves within this time. */
-    private static final long RETURNS_WITHIN = 40_000;
+    private static final int MAX_FORCES_PER_COOLDOWN = 3;
+    /** How long an evicted or joining manager may need to return without help, as measured with real Docker. */
+    private static final long MANAGER_RETURN_TIME = 40_000;
 
-    /** Longer than a restart of the engine takes. */
-    private static final long LOOKS_WITHIN = 40_000;
+    /** An upper bound for the duration of a Docker restart. */
+    private static final long MAX_RESTART_TIME = 40_000;
 
-    /** An engine that removes a network has a link down for a moment. */
-    private static final long LINK_GOES_WITHIN = 5000;
+    /** How long a VXLAN link may be down while Docker itself is removing the link's network. */
+    private static final long LINK_REMOVAL_TIME = 5000;
 
     final Map<Action, Integer> counts = new EnumMap<>(Action.class);
-    private final Simulation world;
-    private final List<Made> made = new ArrayList<>();
+    private final Simulation simulation;
+    private final List<Made> calls = new ArrayList<>();
 
-    /** The line of each agent whose call has not ended. */
-    private final Map<AgentProcess, JsonNode> announced = new HashMap<>();
+    /** The journal entry of each agent's operation in progress. */
+    private final Map<AgentProcess, JsonNode> openEntries = new HashMap<>();
 
-    /** The hosts that have waited for a leader in vain after a join. */
+    /** The hosts that ended a rejoin after waiting in vain for a leader. */
     final Set<Host> leaderless = new HashSet<>();
 
-    /** The hosts that could not act soon after their restart of the engine. Later, they can't tell who has stopped a container. */
+    /** The hosts that could not act just after restarting Docker, and so cannot know who stopped a container. */
     final Set<Host> lookedLate = new HashSet<>();
 
-    /** The actions in each host's journal. After a crash, its agent can't know that the call never left. */
+    /** The actions in each host's journal, including any that a crash prevented from being sent. */
     private final Map<Host, Set<String>> journals = new HashMap<>();
 
-    CallJudge(Simulation world) {
-        this.world = world;
+    CallJudge(Simulation simulation) {
+        this.simulation = simulation;
     }
 
-    /** A line about a call is on this host's disk now. */
-    void journaled(Host host, JsonNode line) {
-        // The result of a force before a crash may come between the lines of a later call.
-        if (line.has("result")) {
-            announced.computeIfPresent(
-                    host.process, (_, open) -> open.path("id").equals(line.path("id")) ? null : open);
+    /** Records that a journal entry about an operation has been written to the host's disk. */
+    void journaled(Host host, JsonNode entry) {
+        // Match by ID, because the result of a force from before a crash may be written during a later operation.
+        if (entry.has("result")) {
+            openEntries.computeIfPresent(
+                    host.process, (_, open) -> open.path("id").equals(entry.path("id")) ? null : open);
         } else {
-            announced.put(host.process, line);
+            openEntries.put(host.process, entry);
             journals.computeIfAbsent(host, _ -> new HashSet<>())
-                    .add(line.path("action").asText());
+                    .add(entry.path("action").asText());
         }
-        // That one is only a line.
-        if (line.path("action").asText().equals("end-rejoin")
-                && line.path("result").asText().equals("success")) {
+        // The end of a rejoin is only a journal entry, and never reaches Docker.
+        if (entry.path("action").asText().equals("end-rejoin")
+                && entry.path("result").asText().equals("success")) {
             counts.merge(Action.END_REJOIN, 1, Integer::sum);
             if (!host.docker.isLed() && !hasJustJoined(host)) {
                 leaderless.add(host);
@@ -102,49 +108,51 @@ final class CallJudge {
         }
     }
 
-    /** The agent of this host makes a call now. */
+    /** Checks an operation that the host's agent is sending now. */
     void call(Host host, Change change, String subject) {
         host.tell("CALLS " + change + " " + subject);
-        world.stir();
-        String what = "%s: %s %s".formatted(host, change, subject);
-        // One line announces the pins of all services.
-        JsonNode line = change == Change.PIN || change == Change.UNPIN || change == Change.DRAIN
-                ? announced.get(host.process)
-                : announced.remove(host.process);
-        if (line == null || !line.path("action").asText().equals(change.action)) {
-            world.blame(Harm.Kind.NOT_JOURNALED, what + ", after " + line);
+        simulation.stir();
+        String description = "%s: %s %s".formatted(host, change, subject);
+        // A single journal entry announces a whole batch of pins or drains.
+        boolean batched = change == Change.PIN || change == Change.UNPIN || change == Change.DRAIN;
+        JsonNode entry = batched ? openEntries.get(host.process) : openEntries.remove(host.process);
+        if (entry == null || !entry.path("action").asText().equals(change.action)) {
+            simulation.blame(Harm.Kind.NOT_JOURNALED, description + ", after " + entry);
             return;
         }
-        if (host.has(Fault.Kind.OBSERVE) && !finishes(host, change)) {
-            world.blame(Harm.Kind.NOT_OBSERVING, what);
+        if (host.has(Fault.Kind.OBSERVE) && !isFollowUp(host, change)) {
+            simulation.blame(Harm.Kind.NOT_OBSERVING, description);
         }
         if (isSwitchedOff(change)) {
-            world.blame(Harm.Kind.SWITCHED_OFF, what);
+            simulation.blame(Harm.Kind.SWITCHED_OFF, description);
         }
-        if (isHasty(host.docker, change, subject)) {
-            world.blame(Harm.Kind.HASTY, what);
+        if (isPremature(host.docker, change, subject)) {
+            simulation.blame(Harm.Kind.HASTY, description);
         }
         if (change == Change.RESTART) {
-            world.time.at(world.time.now() + LOOKS_WITHIN, () -> {
+            simulation.time.at(simulation.time.now() + MAX_RESTART_TIME, () -> {
                 if (!host.canAct() || !host.docker.runs()) {
                     lookedLate.add(host);
                 }
             });
         }
-        count(new Made(host, change, subject, world.time.now(), host.process, host.has(Fault.Kind.REFUSALS)), what);
+        recordAndCheckRateLimit(
+                new Made(host, change, subject, simulation.time.now(), host.process, host.has(Fault.Kind.REFUSALS)),
+                description);
         if (costsQuorum(host.docker, change, subject)) {
-            world.judge(new Harm(
+            simulation.judge(new Harm(
                     Harm.Kind.QUORUM_COST,
-                    what,
+                    description,
                     Excuse.first(
-                            Excuse.VOTE_LOST_UNSEEN.when(world.time.now() - world.faultAt < ForceJudge.TO_NOTICE),
+                            Excuse.VOTE_LOST_UNSEEN.when(
+                                    simulation.time.now() - simulation.faultAt < ForceJudge.TO_NOTICE),
                             Excuse.OTHERS_CUT_APART.when(
                                     change == Change.RESTART && reachesQuorumOfOthers(host.docker)))));
         }
     }
 
-    /** {@return whether the change is a later step of this host's own procedure, or takes back what an agent has set} */
-    private boolean finishes(Host host, Change change) {
+    /** Returns whether the change continues a procedure or undoes an agent's change, which {@code observe} allows. */
+    private boolean isFollowUp(Host host, Change change) {
         Set<String> journal = journals.get(host);
         boolean forced = journal.contains(Change.FORCE.action);
         boolean restarted = journal.contains(Change.RESTART.action);
@@ -154,94 +162,107 @@ final class CallJudge {
             case REFRESH -> forced || restarted;
             case START_CONTAINER, STOP_CONTAINER -> restarted;
             case JOIN, ABORT_JOIN, INHERIT, ATTACH -> journal.contains(Change.LEAVE.action);
-            case PIN -> forced || world.engines.stream().anyMatch(other -> other.limbo || other.nodeId.isEmpty());
+            case PIN -> forced || simulation.engines.stream().anyMatch(other -> other.limbo || !other.isInSwarm());
             case ACTIVATE, UNPIN -> true;
         };
     }
 
     private boolean isSwitchedOff(Change change) {
-        return change == Change.LEAVE && world.scenario.has(Scenario.Trait.NO_REJOIN);
+        return change == Change.LEAVE && simulation.scenario.has(Scenario.Trait.NO_REJOIN);
     }
 
-    private boolean isHasty(Docker engine, Change change, String subject) {
-        long now = world.time.now();
+    /** Returns whether the change targets a condition that may still resolve itself. */
+    private boolean isPremature(Docker docker, Change change, String subject) {
+        long now = simulation.time.now();
         return switch (change) {
-            case LEAVE -> !engine.limbo && now - engine.evictedAt < RETURNS_WITHIN;
-            case ABORT_JOIN -> hasJustJoined(engine.host);
-            case REMOVE_LINK -> now - engine.links.getOrDefault(Integer.valueOf(subject), 0L) < LINK_GOES_WITHIN;
+            case LEAVE -> !docker.limbo && now - docker.evictedAt < MANAGER_RETURN_TIME;
+            case ABORT_JOIN -> hasJustJoined(docker.host);
+            case REMOVE_LINK -> now - docker.links.getOrDefault(Integer.valueOf(subject), 0L) < LINK_REMOVAL_TIME;
             default -> false;
         };
     }
 
     private boolean hasJustJoined(Host host) {
-        return made.stream()
+        return calls.stream()
                 .anyMatch(call -> call.host() == host
                         && call.change() == Change.JOIN
-                        && world.time.now() - call.at() < RETURNS_WITHIN);
+                        && simulation.time.now() - call.at() < MANAGER_RETURN_TIME);
     }
 
-    private void count(Made call, String what) {
+    private void recordAndCheckRateLimit(Made call, String description) {
         Action action = LabelledEnum.parse(Action.class, call.change().action);
         counts.merge(action, 1, Integer::sum);
-        made.add(call);
-        List<Made> same = made.stream()
-                .filter(old -> old.host() == call.host()
-                        && old.change() == call.change()
-                        && old.subject().equals(call.subject())
-                        && call.at() - old.at() < HOUR)
+        calls.add(call);
+        List<Made> callsInLastHour = calls.stream()
+                .filter(earlier -> earlier.host() == call.host()
+                        && earlier.change() == call.change()
+                        && earlier.subject().equals(call.subject())
+                        && call.at() - earlier.at() < HOUR)
                 .toList();
         boolean skipsCooldown = call.change() == Change.FORCE
-                && same.stream().filter(old -> call.at() - old.at() < COOLDOWN).count() > 3;
-        if (skipsCooldown || same.size() > action.limit().perHour()) {
-            boolean jumped = same.getFirst().by() != call.by()
-                    && world.scenario.faults().stream()
-                            .anyMatch(f -> f.kind() == Fault.Kind.CLOCK && f.host() == call.host().id);
-            world.judge(new Harm(
-                    Harm.Kind.OVER_LIMIT, what + ", " + same.size() + " times", Excuse.CLOCK_JUMPED.when(jumped)));
+                && callsInLastHour.stream()
+                                .filter(earlier -> call.at() - earlier.at() < FORCE_COOLDOWN)
+                                .count()
+                        > MAX_FORCES_PER_COOLDOWN;
+        if (skipsCooldown || callsInLastHour.size() > action.limit().perHour()) {
+            boolean clockJumpedAcrossRestart = callsInLastHour.getFirst().by() != call.by()
+                    && simulation.scenario.faults().stream()
+                            .anyMatch(fault -> fault.kind() == Fault.Kind.CLOCK && fault.host() == call.host().id);
+            simulation.judge(new Harm(
+                    Harm.Kind.OVER_LIMIT,
+                    description + ", " + callsInLastHour.size() + " times",
+                    Excuse.CLOCK_JUMPED.when(clockJumpedAcrossRestart)));
         }
     }
 
-    private int voters(Branch branch) {
-        return world.engines.stream()
-                .filter(other -> other.doomed)
-                .mapToInt(other -> ~Bits.of(other.host.id))
-                .reduce(world.raft.voters(branch), (left, mask) -> left & mask);
+    /** Returns the branch's voters as a {@link Bits} set, without the daemons that are shutting down. */
+    private int remainingVoters(Branch branch) {
+        int voters = simulation.raft.voters(branch);
+        for (Docker docker : simulation.engines) {
+            if (docker.doomed) {
+                voters &= ~Bits.of(docker.host.id);
+            }
+        }
+        return voters;
     }
 
-    private boolean reachesQuorumOfOthers(Docker engine) {
-        int others = voters(engine.branch) & world.raft.connected(engine.host) & ~Bits.of(engine.host.id);
-        return Bits.count(others) >= engine.branch.store.quorum();
+    private boolean reachesQuorumOfOthers(Docker docker) {
+        int others = remainingVoters(docker.branch) & simulation.raft.connected(docker.host) & ~Bits.of(docker.host.id);
+        return Bits.count(others) >= docker.branch.store.quorum();
     }
 
-    private boolean costsQuorum(Docker engine, Change change, String subject) {
-        Store store = engine.branch.store;
-        int voters = voters(engine.branch);
-        // The only manager has no vote to spare, and needs none to come back.
-        if (store.members() == 1 || world.raft.quorum(engine.branch) == 0) {
+    private boolean costsQuorum(Docker docker, Change change, String subject) {
+        Store store = docker.branch.store;
+        int voters = remainingVoters(docker.branch);
+        // A single manager regains its quorum by itself, and a quorum that is already lost cannot be lost again.
+        if (store.members() == 1 || simulation.raft.quorum(docker.branch) == 0) {
             return false;
         }
-        Store.Node node = store.node(subject);
+        int quorumAfterDemotion = (store.members() - 1) / 2 + 1;
         return switch (change) {
-            case RESTART, LEAVE -> world.raft.quorum(voters & ~Bits.of(engine.host.id), store.quorum()) == 0;
+            case RESTART, LEAVE -> lacksQuorumWithout(docker.host, voters, store.quorum());
             case DEMOTE ->
-                node != null
-                        && node.member()
-                        && node.host().docker.nodeId.equals(subject)
-                        && world.raft.quorum(voters & ~Bits.of(node.host().id), (store.members() - 1) / 2 + 1) == 0;
+                store.findNode(subject)
+                        .filter(node -> node.member() && node.isCurrent())
+                        .map(node -> lacksQuorumWithout(node.host(), voters, quorumAfterDemotion))
+                        .orElse(false);
             default -> false;
         };
     }
 
-    /** {@return whether the engine has refused this change so often that the agent may give up} */
+    private boolean lacksQuorumWithout(Host host, int voters, int quorumSize) {
+        return simulation.raft.quorum(voters & ~Bits.of(host.id), quorumSize) == 0;
+    }
+    /** Returns whether Docker has rejected the change often enough for the agent to give up. */
     boolean wasRefused(Host host, Change change) {
-        return made.stream()
+        return calls.stream()
                         .filter(call -> call.host() == host && call.change() == change && call.refused())
                         .count()
                 >= 2;
     }
 
     boolean hasDrained(String nodeId) {
-        return made.stream()
+        return calls.stream()
                 .anyMatch(
                         call -> call.change() == Change.DRAIN && call.subject().equals(nodeId));
     }

@@ -3,11 +3,17 @@ package dev.holdfast.swarm.world;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 
-/** The state folder of a host, as one run of its agent sees it. The agent may crash before and after each write. */
+/**
+ * The agent's state folder in the simulation. It stores files in the memory of the {@link Host}, adds write
+ * latency, injects the host's disk faults, and may crash the agent before or after each write. Journal entries
+ * are passed on to the {@link CallJudge}.
+ */
 final class Disk implements StateFolder {
+    private static final int MAX_SLOW_WRITE_MILLIS = 4000;
     private final AgentProcess process;
     private final Host host;
-    private boolean onReserve;
+    /** Whether the current write uses the space that was set aside for a full disk. */
+    private boolean usingReserve;
 
     Disk(AgentProcess process) {
         this.process = process;
@@ -16,30 +22,41 @@ final class Disk implements StateFolder {
 
     private void write(Write write) throws IOException {
         process.mayCrash();
-        if (!reserve("") && !onReserve) {
+        checkWritable();
+        if (host.has(Fault.Kind.DISK_FULL) && !usingReserve) {
             throw new IOException("No space left on device");
         }
         write.run();
-        host.world.time.work().owed +=
-                host.has(Fault.Kind.SLOW_DISK) ? host.random.nextInt(4000) : 2 + host.random.nextInt(20);
+        // The caller may hold a lock, so it sleeps for the latency later.
+        host.world.time.work().owed += writeLatencyMillis();
         process.mayCrash();
+    }
+
+    private int writeLatencyMillis() {
+        return host.has(Fault.Kind.SLOW_DISK)
+                ? host.random.nextInt(MAX_SLOW_WRITE_MILLIS)
+                : 2 + host.random.nextInt(20);
+    }
+
+    private void checkWritable() throws IOException {
+        if (host.has(Fault.Kind.READ_ONLY)) {
+            throw new IOException("Read-only file system");
+        }
     }
 
     @Override
     public boolean reserve(String name) throws IOException {
-        if (host.has(Fault.Kind.READ_ONLY)) {
-            throw new IOException("Read-only file system");
-        }
+        checkWritable();
         return !host.has(Fault.Kind.DISK_FULL);
     }
 
     @Override
     public void withReserve(int bytes, Write write) throws IOException {
-        onReserve = true;
+        usingReserve = true;
         try {
             write.run();
         } finally {
-            onReserve = false;
+            usingReserve = false;
         }
     }
 
@@ -47,7 +64,8 @@ final class Disk implements StateFolder {
     public void append(String name, String line) throws IOException {
         write(() -> {
             host.files.append(name, line);
-            if (line.contains("\"call\":")) {
+            boolean describesOperation = line.contains("\"call\":");
+            if (describesOperation) {
                 host.world.time.work().acts = true;
                 host.actedAt = host.world.time.now();
                 host.world.calls.journaled(host, JSON.readTree(line));

@@ -7,33 +7,51 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
-/** The engine of a host as it truly is. What it has begun goes on whether or not anybody waits for the answer. */
+/**
+ * The true state of one host's Docker daemon in the simulation. Agents see this state only through
+ * {@link EngineApi}, whereas the invariant checkers read it directly. As in real Docker, a restart or a force
+ * ({@code docker swarm init --force-new-cluster}) continues even if its caller dies. Times are simulated
+ * milliseconds.
+ */
 final class Docker {
+    /** How long the daemon keeps answering and voting after a restart was requested. */
+    private static final long SHUTDOWN_TIME = 2000;
+
+    /** How long a container that ignores SIGTERM keeps running. */
+    private static final long KILL_TIMEOUT = 12_000;
+
+    /** How long after the last contact with a stale leader the API starts to report that there is no leader. */
+    private static final long STALE_LEADER_TIMEOUT = 11_000;
+
     final Host host;
-    private final Simulation world;
+    private final Simulation simulation;
     Timeline.Owner daemon = new Timeline.Owner();
-    private boolean on = true;
+    private boolean started = true;
     private boolean restarting;
 
-    /** Empty while it is in no Swarm. */
-    String nodeId;
+    /** Null while the daemon is not in a Swarm. */
+    private @Nullable String nodeId;
 
     Branch branch;
 
-    /** Its raft data; null on a worker, and on a manager that was thrown out. */
+    /** The local replica of the Raft state. Null on a worker, and on a manager that was evicted from Raft. */
+    @Nullable
     Store copy;
 
     boolean forcing;
-    /** How often the daemon has started. */
     int starts;
 
-    /** Whether raft has a recent snapshot, which saves the only manager an election after a restart. */
+    /** Whether Raft has a recent snapshot, which lets a single manager skip the election after a restart. */
     boolean hasSnapshot;
 
-    /** Who has forced the running daemon. */
+    /** Whether the daemon was forced since its last start, and by whom. */
     Forced forced = Forced.NO;
 
     enum Forced {
@@ -42,115 +60,139 @@ final class Docker {
         BY_HAND
     }
 
-    /** The manager through which a worker has joined, and the only one at which it looks for gossip peers. */
+    /** The manager through which a worker joined, which is its only seed for gossip. Null on a manager. */
+    @Nullable
     Host joinedThrough;
 
-    /** The engine whose force has cut this one off from the gossip until it is restarted; null if none has. */
+    /** The daemon, if any, whose force has cut this daemon off from the overlay gossip until a restart. */
+    @Nullable
     Docker cutOffBy;
 
-    /** A worker tries the lost managers too, so it finds a forced one only at this time. */
+    /** When a worker finds a forced manager. That takes time, because the worker also tries the lost managers. */
     long registersAt;
 
-    /** It stays outside of raft, whatever its role is. */
+    /** Whether the node is stuck outside Raft although it has the manager role. */
     boolean limbo;
 
-    /** It has begun a join that never ends. */
+    /** Whether the daemon is stuck in a join that never completes. */
     boolean joinHangs;
 
-    /** It was told to restart, and still runs. */
+    /** Whether a restart was requested and the daemon has not stopped yet. */
     boolean doomed;
 
-    /** It has seen no leader since it started. */
+    /** Whether the daemon has not seen a leader since it started. */
     boolean booting;
 
-    /** Whether a leader hears it. */
+    /** Whether the node is connected to a leader. */
     boolean session = true;
 
-    long leavesAt;
+    /** When this manager will be evicted from its old Raft group, if it has met the leader of a forced cluster. */
+    OptionalLong leavesAt = OptionalLong.empty();
+
+    /** The earliest time at which an evicted manager becomes a Raft member again. */
     long joinsAt;
+
     long evictedAt = Simulation.LONG_AGO;
 
-    /** From when on it says in so many words that there is no leader. */
+    /** When the API starts to return "no leader" errors instead of timing out. */
     long leaderlessAt;
 
     boolean networkDead;
     boolean gossipLost;
 
-    /** Grows when gossip starts anew. */
+    /** Incremented whenever the overlay gossip restarts. */
     int gossip;
 
-    /** The gossip in which its load balancer was announced, and when. */
+    /** The gossip generation in which the ingress load balancer was announced. */
     int balancer;
 
     Instant balancerCreated;
 
     final List<Store.Task> containers = new ArrayList<>();
 
-    /** When each task was told to stop, by id. */
+    /** When each task received its stop signal, by task ID. */
     final Map<String, Instant> exited = new HashMap<>();
 
-    /** Whether the container with {@code restart=always} runs, which its owner has stopped. */
+    /** Whether the {@code restart=always} container that its owner had stopped is running again. */
     boolean retiredRuns;
 
     boolean standaloneRuns = true;
     boolean standaloneAttached = true;
     Instant standaloneStarted;
 
-    /** Since when each VXLAN link is down, by index. */
+    /** When each leftover VXLAN link went down, by interface index. */
     final Map<Integer, Long> links = new TreeMap<>();
 
     Docker(Host host) {
         this.host = host;
-        this.world = host.world;
+        this.simulation = host.world;
         this.nodeId = "m" + host.id;
         this.balancerCreated = host.wall().minus(Duration.ofDays(1));
         this.standaloneStarted = balancerCreated;
     }
 
-    boolean runs() {
-        return on && !host.isPaused();
+    boolean isInSwarm() {
+        return nodeId != null;
     }
 
-    /** {@return whether its node runs} */
+    /** Returns the node ID of a daemon that is in a Swarm. */
+    String nodeId() {
+        return Objects.requireNonNull(nodeId);
+    }
+
+    boolean hasNodeId(String id) {
+        return id.equals(nodeId);
+    }
+
+    /** Returns this daemon's entry in the node list of the given branch. */
+    Optional<Store.Node> findNodeIn(Branch raftBranch) {
+        return Optional.ofNullable(nodeId).flatMap(raftBranch.store::findNode);
+    }
+
+    boolean runs() {
+        return started && !host.isPaused();
+    }
+
+    /** Returns whether the daemon's Swarm node is running. */
     boolean isActive() {
-        return runs() && !forcing && !nodeId.isEmpty();
+        return runs() && !forcing && isInSwarm();
     }
 
     boolean canStartTasks() {
         return !networkDead && !doomed && links.isEmpty();
     }
 
-    /** {@return whether the manager's port is open} */
+    /** Returns whether the node is a running manager, so that its Swarm port is open. */
     boolean listens() {
         return copy != null && isActive();
     }
 
-    /** {@return the leader that this engine has, as far as it knows; null if none} */
-    Docker leader() {
+    /** Returns the leader that this daemon believes it has, which may have lost its quorum without noticing. */
+    Optional<Docker> leader() {
         if (isLed()) {
-            return branch.leader;
+            return Optional.of(branch.leader);
         }
-        return listens() && !booting && world.time.now() < branch.deposedUntil && talksTo(branch.deposed)
-                ? branch.deposed
-                : null;
+        boolean followsStaleLeader =
+                listens() && !booting && simulation.time.now() < branch.deposedUntil && isConnectedTo(branch.deposed);
+        return followsStaleLeader ? Optional.of(branch.deposed) : Optional.empty();
     }
 
-    /** {@return whether it truly has one} */
+    /** Returns whether this manager is connected to a leader that really has a quorum. */
     boolean isLed() {
-        return listens() && talksTo(branch.leader);
+        return listens() && isConnectedTo(branch.leader);
     }
 
-    private boolean talksTo(Docker other) {
+    private boolean isConnectedTo(@Nullable Docker other) {
         return other != null
                 && other.listens()
                 && other.branch == branch
-                && Bits.has(world.raft.connected(host), other.host.id);
+                && Bits.has(simulation.raft.connected(host), other.host.id);
     }
 
-    /** The engine learns from its leader. */
+    /** Replicates the leader's state, and emits the Docker events for the changes. */
     void see() {
-        if (leader() != null) {
-            leaderlessAt = world.time.now() + (isLed() ? world.between(20, 31) : 11_000);
+        if (leader().isPresent()) {
+            leaderlessAt = simulation.time.now() + (isLed() ? simulation.between(20, 31) : STALE_LEADER_TIMEOUT);
             booting = false;
         }
         if (isLed() && copy.index() != branch.store.index()) {
@@ -164,24 +206,23 @@ final class Docker {
         }
     }
 
-    /** Starts or stops it, as the faults of its host say. */
+    /** Starts or stops the daemon according to the host's active faults. */
     void supervise() {
-        boolean wanted = !restarting && !host.has(Fault.Kind.POWER) && !host.has(Fault.Kind.ENGINE);
-        if (wanted == on) {
+        boolean shouldRun = !restarting && !host.has(Fault.Kind.POWER) && !host.has(Fault.Kind.ENGINE);
+        if (shouldRun == started) {
             return;
         }
-        on = wanted;
+        started = shouldRun;
         daemon.end();
         daemon = new Timeline.Owner();
         forcing = false;
-
         session = false;
         containers.clear();
-        if (on) {
+        if (started) {
             booting = true;
             starts++;
             forced = Forced.NO;
-            leaderlessAt = world.time.now() + world.between(10, 21);
+            leaderlessAt = simulation.time.now() + simulation.between(10, 21);
             startNetwork();
         }
         host.event(Question.Change.ENGINE);
@@ -200,11 +241,11 @@ final class Docker {
         session = false;
     }
 
-    /** Sends SIGTERM. Some programs ignore it, and write on until they are killed. */
+    /** Sends SIGTERM to the task's container. One container in three ignores the signal until it is killed. */
     void stop(Store.Task task) {
         if (exited.putIfAbsent(task.id(), host.wall()) == null) {
-            long takes = host.random.nextInt(3) == 0 ? 12_000 : world.between(0, 3);
-            world.time.at(world.time.now() + takes, daemon, () -> {
+            long duration = host.random.nextInt(3) == 0 ? KILL_TIMEOUT : simulation.between(0, 3);
+            simulation.time.at(simulation.time.now() + duration, daemon, () -> {
                 containers.remove(task);
                 host.event(Question.Change.CONTAINER);
             });
@@ -215,65 +256,61 @@ final class Docker {
         return exited.containsKey(task.id());
     }
 
-    void restart(long takes) {
+    void restart(long duration) {
         stopTasks();
-        // It tries to start the container before the overlay network is there.
+        // Docker will try to start the standalone container before its overlay network exists, and fail.
         standaloneRuns = false;
-        // The command takes a moment, in which the engine still answers and votes.
         doomed = true;
-        world.time.at(world.time.now() + 2000, () -> {
+        simulation.time.at(simulation.time.now() + SHUTDOWN_TIME, () -> {
             doomed = false;
             restarting = true;
             retiredRuns = true;
             supervise();
         });
-        world.time.at(world.time.now() + takes, () -> {
+        simulation.time.at(simulation.time.now() + duration, () -> {
             restarting = false;
             supervise();
         });
     }
 
-    /** Makes it the only manager of its cluster, after that time. */
-    void force(long takes, boolean works, boolean byAgent) {
-        boolean races = world.scenario.has(Scenario.Trait.DEAD_NETWORKS);
+    /** Stops the local tasks and, if the force succeeds, makes this node the only manager after the given duration. */
+    void force(long duration, boolean succeeds, boolean byAgent) {
+        boolean mayBreakNetwork = simulation.scenario.has(Scenario.Trait.DEAD_NETWORKS);
         forcing = true;
         stopTasks();
-        world.time.at(world.time.now() + takes, daemon, () -> {
+        simulation.time.at(simulation.time.now() + duration, daemon, () -> {
             forcing = false;
-
-            host.tell(works ? "was forced, and leads" : "was not forced after all");
-            if (works && copy != null) {
-
-                networkDead = races && host.random.nextBoolean();
+            host.tell(succeeds ? "was forced, and leads" : "was not forced after all");
+            if (succeeds && copy != null) {
+                networkDead = mayBreakNetwork && host.random.nextBoolean();
                 gossip++;
                 hasSnapshot = false;
                 forced = byAgent ? Forced.BY_AGENT : Forced.BY_HAND;
-                host.actedAt = world.time.now();
-                world.raft.branchOff(this);
+                host.actedAt = simulation.time.now();
+                simulation.raft.branchOff(this);
                 branch.byHand = !byAgent;
-                world.data.forced(this, byAgent);
+                simulation.data.forced(this, byAgent);
             }
         });
     }
 
     void leave() {
         stopTasks();
-        nodeId = "";
+        nodeId = null;
         copy = null;
         limbo = false;
         joinHangs = false;
-
-        leavesAt = 0;
+        leavesAt = OptionalLong.empty();
         standaloneAttached = false;
     }
 
-    void join(Branch into, boolean manager, boolean drained) {
-        nodeId = world.newId("m" + host.id + "n");
-        branch = into;
-        into.store = into.store.with(new Store.Node(
-                nodeId, host, manager, manager, "ready", drained ? Set.of(Store.Node.OPERATOR_DRAIN) : Set.of(), 0));
-        copy = manager ? into.store : null;
-        into.reached |= Bits.of(host.id);
+    void join(Branch target, boolean manager, boolean drained) {
+        nodeId = simulation.newId("m" + host.id + "n");
+        branch = target;
+        Set<String> labels = drained ? Set.of(Store.Node.OPERATOR_DRAIN) : Set.of();
+        target.store = target.store.with(Store.Node.ready(host, manager, labels, 0));
+        copy = manager ? target.store : null;
+        target.reached |= Bits.of(host.id);
         startNetwork();
         see();
         host.tell("has joined as " + nodeId);

@@ -4,254 +4,295 @@ import dev.holdfast.swarm.core.reason.Reason;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
- * Judges a world that is at rest. While faults last, each Swarm whose agents can act must run its services. Once all faults are mended,
- * there must be one Swarm with a leader and all its managers, nothing left of the heal, and a name for each dropped change.
+ * Checks the invariants that must hold once a simulated cluster has settled. While faults are active, each Swarm
+ * whose agents can act must run its services. After all faults have ended, there must be a single Swarm with a
+ * leader and all its managers, no pin, drain or other leftover of a repair, and a report of every dropped
+ * change.
  */
 final class EndJudge {
-    /** For how many seconds a connection between two managers may stay stalled after their link is back. */
-    private static final int MAX_STALL = 60;
+    /** How long a connection between two managers may stay stalled after the network has recovered. */
+    private static final int MAX_STALL_SECONDS = 60;
 
-    /** How many seconds an agent needs to notice a change and write it down. */
-    private static final int TO_RECORD = 15;
+    /** How long an agent needs to notice a change and to persist it. */
+    private static final int SECONDS_TO_RECORD_CHANGE = 15;
 
-    private final Simulation world;
+    private final Simulation simulation;
     private final Scenario scenario;
-    private final List<Harm> found = new ArrayList<>();
-    private final int[] stalledFor;
-    private final int[] sawConfigFor;
+    private final List<Harm> violations = new ArrayList<>();
+    /** For how long each host's connection to the leader has been stalled, indexed by host number. */
+    private final int[] stalledSeconds;
+    /** For how long each host's agent could see the operator's config while a manager was lost. */
+    private final int[] configVisibleSeconds;
+    /** Whether any agent has had time to record the config, and must therefore report its loss. */
     private boolean configSeen;
 
-    /** The hosts that have refused the restart after their force. They say so only for an hour. */
-    private final Set<Host> keptQuorum = new HashSet<>();
+    /** The hosts that refused to restart Docker after their force. Their status shows the refusal only for an hour. */
+    private final Set<Host> refusedRestart = new HashSet<>();
 
-    EndJudge(Simulation world) {
-        this.world = world;
-        this.scenario = world.scenario;
-        this.stalledFor = new int[scenario.hosts() + 1];
-        this.sawConfigFor = new int[scenario.hosts() + 1];
+    EndJudge(Simulation simulation) {
+        this.simulation = simulation;
+        this.scenario = simulation.scenario;
+        this.stalledSeconds = new int[scenario.hosts() + 1];
+        this.configVisibleSeconds = new int[scenario.hosts() + 1];
     }
 
+    /** Tracks the conditions that depend on a duration. Called once per simulated second. */
     void second() {
-        for (Host host : world.hosts) {
-            Docker engine = host.docker;
-            if (engine.forced == Docker.Forced.BY_AGENT && host.refuses(Reason.WOULD_LOSE_QUORUM)) {
-                keptQuorum.add(host);
+        for (Host host : simulation.hosts) {
+            Docker docker = host.docker;
+            if (docker.forced == Docker.Forced.BY_AGENT && host.refuses(Reason.WOULD_LOSE_QUORUM)) {
+                refusedRestart.add(host);
             }
-            Docker leader = engine.branch.leader;
+            Docker leader = docker.branch.leader;
             boolean stalled = leader != null
                     && host.mayBegin()
                     && host.reaches(leader.host)
-                    && world.raft.isStalled(host, leader.host);
-            stalledFor[host.id] = stalled ? stalledFor[host.id] + 1 : 0;
-            if (stalledFor[host.id] > MAX_STALL) {
-                world.blame(Harm.Kind.MANAGER_OUT, host + " waits for a stalled connection");
+                    && simulation.raft.isStalled(host, leader.host);
+            stalledSeconds[host.id] = stalled ? stalledSeconds[host.id] + 1 : 0;
+            if (stalledSeconds[host.id] > MAX_STALL_SECONDS) {
+                simulation.blame(Harm.Kind.MANAGER_OUT, host + " waits for a stalled connection");
             }
-            boolean sees = engine.isLed()
-                    && engine.copy.hasConfig()
+            boolean configVisible = docker.isLed()
+                    && docker.copy.hasConfig()
                     && host.canAct()
                     && !host.has(Fault.Kind.DISK_FULL)
-                    && Bits.count(engine.branch.reached) < engine.copy.members();
-            sawConfigFor[host.id] = sees ? sawConfigFor[host.id] + 1 : 0;
-            configSeen |= sawConfigFor[host.id] >= TO_RECORD;
+                    && Bits.count(docker.branch.reached) < docker.copy.members();
+            configVisibleSeconds[host.id] = configVisible ? configVisibleSeconds[host.id] + 1 : 0;
+            configSeen |= configVisibleSeconds[host.id] >= SECONDS_TO_RECORD_CHANGE;
         }
     }
 
-    /** {@return all that is wrong now} */
-    List<Harm> judge(boolean mended) {
-        found.clear();
-        found.addAll(world.forces.unhealed());
-        List<Branch> led = world.raft.branches.stream()
+    /** Returns the violations in the current state, including exempt ones. */
+    List<Harm> judge(boolean allFaultsEnded) {
+        violations.clear();
+        violations.addAll(simulation.forces.unhealed());
+        List<Branch> branchesWithLeader = simulation.raft.branches.stream()
                 .filter(branch -> branch.leader != null)
                 .toList();
-        for (Branch branch : led) {
-            List<Docker> nodes = world.engines.stream()
-                    .filter(engine -> engine.session && engine.branch == branch)
+        for (Branch branch : branchesWithLeader) {
+            List<Docker> nodes = simulation.engines.stream()
+                    .filter(docker -> docker.session && docker.branch == branch)
                     .toList();
-            // A Swarm that waits for an agent or for its healer is judged when that fault is mended.
-            if (mended
-                    || (nodes.stream().allMatch(engine -> engine.host.mayBegin())
-                            && (branch.root == null || nodes.contains(branch.root)))) {
-                nodes.forEach(this::judgeNode);
-                branch.store.services().forEach(service -> judgeService(branch, service));
+            boolean allAgentsAvailable = nodes.stream().allMatch(docker -> docker.host.mayBegin());
+            boolean forcedNodePresent = branch.root.map(nodes::contains).orElse(true);
+            // A Swarm that lacks an agent or its forced node is checked only after that fault has ended.
+            if (allFaultsEnded || (allAgentsAvailable && forcedNodePresent)) {
+                nodes.forEach(this::checkNode);
+                branch.store.services().forEach(service -> checkService(branch, service));
             }
         }
-        if (mended) {
-            judgeSwarm(led);
+        if (allFaultsEnded) {
+            checkSwarm(branchesWithLeader);
         }
-        return List.copyOf(found);
+        return List.copyOf(violations);
     }
 
-    private void judgeSwarm(List<Branch> led) {
-        if (led.isEmpty()) {
-            add(
+    private void checkSwarm(List<Branch> branchesWithLeader) {
+        if (branchesWithLeader.isEmpty()) {
+            addViolation(
                     Harm.Kind.UNHEALED,
                     "there is no leader",
-                    found.stream().map(Harm::excuse).toArray(Excuse[]::new));
+                    violations.stream()
+                            .flatMap(violation -> violation.excuse().stream())
+                            .findFirst());
             return;
         }
-        Excuse switchedOff =
-                Excuse.SWITCHED_OFF.when(scenario.channel() == 0 || scenario.has(Scenario.Trait.NO_REJOIN));
-        Excuse forkKept = Excuse.FORK_KEPT.when(anyRefuses(Reason.FORK_IS_A_QUORUM, Reason.WOULD_BE_LOST)
-                || led.stream().allMatch(branch -> branch.leader.host.refuses(Reason.FORKS_OF_EQUAL_AGE)));
-        if (led.size() > 1) {
-            add(
+        boolean forkKept = isAnyAgentRefusing(Reason.FORK_IS_A_QUORUM, Reason.WOULD_BE_LOST)
+                || branchesWithLeader.stream()
+                        .allMatch(branch -> branch.leader.host.refuses(Reason.FORKS_OF_EQUAL_AGE));
+        if (branchesWithLeader.size() > 1) {
+            addViolation(
                     Harm.Kind.TWO_SWARMS,
-                    led.stream().map(branch -> branch.leader).toList() + " lead",
-                    switchedOff,
-                    forkKept);
+                    branchesWithLeader.stream().map(branch -> branch.leader).toList() + " lead",
+                    Excuse.SWITCHED_OFF.when(isRejoinDisabled()),
+                    Excuse.FORK_KEPT.when(forkKept));
             return;
         }
-        Branch branch = led.getFirst();
-        for (Docker engine : world.engines.subList(0, scenario.managers())) {
-            if (!engine.isLed()) {
-                boolean mustRejoin = engine.limbo
-                        || branch.store.node(engine.nodeId) == null
-                        || (engine.branch != branch && !branch.follows(engine.branch));
-                add(
+        Branch branch = branchesWithLeader.getFirst();
+        checkManagers(branch);
+        checkLeftovers(branch);
+        checkDroppedConfig(branch);
+    }
+
+    private boolean isRejoinDisabled() {
+        return !scenario.hasPeerChannel() || scenario.has(Scenario.Trait.NO_REJOIN);
+    }
+
+    private void checkManagers(Branch branch) {
+        for (Docker docker : simulation.engines.subList(0, scenario.managers())) {
+            if (!docker.isLed()) {
+                boolean mustRejoin = docker.limbo
+                        || docker.findNodeIn(branch).isEmpty()
+                        || (docker.branch != branch && !branch.follows(docker.branch));
+                addViolation(
                         Harm.Kind.MANAGER_OUT,
-                        engine + " is no manager",
-                        mustRejoin ? switchedOff : null,
+                        docker + " is no manager",
+                        Excuse.SWITCHED_OFF.when(mustRejoin && isRejoinDisabled()),
                         Excuse.REPLICAS_WITH_DATA.when(mustRejoin && scenario.hasReplicasWithData()));
             }
         }
+    }
+
+    private void checkLeftovers(Branch branch) {
         for (Store.Node node : branch.store.nodes()) {
-            if (!node.id().equals(node.host().docker.nodeId)
-                    && node.host().docker.isLed()) {
-                add(
+            if (!node.isCurrent() && node.host().docker.isLed()) {
+                addViolation(
                         Harm.Kind.HALF_DONE,
                         "the old entry " + node.id() + " stays",
                         Excuse.SWITCHED_OFF.when(scenario.has(Scenario.Trait.NO_REJOIN)),
-                        labelsLeft(node.host()));
+                        exemptionForLostLabels(node.host()));
             }
         }
         for (Store.Service service : branch.store.services()) {
-            if (service.isPinned() && running(branch, service) > 0) {
-                add(Harm.Kind.HALF_DONE, service.id() + " stays pinned");
+            if (service.isPinned() && countRunningTasks(branch, service) > 0) {
+                addViolation(Harm.Kind.HALF_DONE, service.id() + " stays pinned");
             }
-        }
-        if (!branch.store.hasConfig() && world.raft.branches.stream().anyMatch(other -> other.store.hasConfig())) {
-            boolean named =
-                    world.hosts.stream().anyMatch(host -> host.isAttended() && host.process.agent.namesDroppedConfig());
-            add(
-                    Harm.Kind.CHANGE_DROPPED,
-                    "the config is gone",
-                    Excuse.CHANGE_NAMED.when(named),
-                    Excuse.CHANGE_UNSEEN.when(!configSeen),
-                    Excuse.SWITCHED_OFF.when(
-                            switchedOff != null && world.engines.stream().anyMatch(engine -> engine.limbo)));
         }
     }
 
-    private void judgeNode(Docker engine) {
-        Host host = engine.host;
-        Store.Node node = engine.branch.store.node(engine.nodeId);
-        if (node == null) {
-            return;
+    private void checkDroppedConfig(Branch branch) {
+        if (!branch.store.hasConfig() && simulation.raft.branches.stream().anyMatch(other -> other.store.hasConfig())) {
+            boolean reported = simulation.hosts.stream()
+                    .anyMatch(host -> host.isAttended() && host.process.agent.namesDroppedConfig());
+            addViolation(
+                    Harm.Kind.CHANGE_DROPPED,
+                    "the config is gone",
+                    Excuse.CHANGE_NAMED.when(reported),
+                    Excuse.CHANGE_UNSEEN.when(!configSeen),
+                    Excuse.SWITCHED_OFF.when(
+                            isRejoinDisabled() && simulation.engines.stream().anyMatch(docker -> docker.limbo)));
         }
-        if (engine.networkDead || engine.forced == Docker.Forced.BY_AGENT) {
-            add(Harm.Kind.OVERLAY_BROKEN, engine + " was not restarted after its force", notRestarted(engine));
+    }
+
+    private void checkNode(Docker docker) {
+        docker.findNodeIn(docker.branch).ifPresent(node -> {
+            checkOverlay(docker);
+            checkStandaloneContainers(docker);
+            checkLabelsAndAvailability(docker, node);
+        });
+    }
+
+    private void checkOverlay(Docker docker) {
+        Host host = docker.host;
+        if (docker.networkDead || docker.forced == Docker.Forced.BY_AGENT) {
+            addViolation(
+                    Harm.Kind.OVERLAY_BROKEN,
+                    docker + " was not restarted after its force",
+                    exemptionForMissingRestart(docker));
         }
-        if (engine.cutOffBy != null
+        if (docker.cutOffBy != null
                 && scenario.has(Scenario.Trait.INGRESS)
                 && !scenario.services().isEmpty()) {
-            add(
+            addViolation(
                     Harm.Kind.OVERLAY_BROKEN,
-                    engine + " is cut off from the gossip",
-                    Excuse.FORCED_BY_HAND.when(engine.branch.byHand),
-                    gaveUp(host, CallJudge.Change.RESTART),
-                    Excuse.SWITCHED_OFF.when(scenario.channel() == 0),
-                    Excuse.AGENT_SILENT.when(!host.canAsk(engine.cutOffBy.host)),
+                    docker + " is cut off from the gossip",
+                    Excuse.FORCED_BY_HAND.when(docker.branch.byHand),
+                    exemptionForGivingUp(host, CallJudge.Change.RESTART),
+                    Excuse.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
+                    Excuse.AGENT_SILENT.when(!host.canAsk(docker.cutOffBy.host)),
                     Excuse.REPLICAS_WITH_DATA.when(
                             scenario.hasReplicasWithData() && host.refuses(Reason.CANNOT_RESTART)));
         }
-        if (!engine.links.isEmpty()) {
-            add(Harm.Kind.OVERLAY_BROKEN, engine + " has a stale VXLAN link");
-        }
-        if (scenario.has(Scenario.Trait.STANDALONE) && (!engine.standaloneRuns || engine.retiredRuns)) {
-            add(
-                    Harm.Kind.HALF_DONE,
-                    engine + " has a container that the restart has stopped or started",
-                    Excuse.CONTAINER_UNSEEN.when(world.calls.lookedLate.contains(host)));
-        }
-        if (scenario.has(Scenario.Trait.STANDALONE) && !engine.standaloneAttached) {
-            add(Harm.Kind.HALF_DONE, engine + " has a container that is off its network");
-        }
-        if (!node.labels().contains(Store.Node.OWN)) {
-            add(Harm.Kind.HALF_DONE, engine + " has lost its labels", labelsLeft(host));
-        }
-        if (node.isDrainedByHoldfast()) {
-            add(Harm.Kind.HALF_DONE, engine + " stays drained");
-        }
-        if (engine.branch.drained.contains(host) && !node.isDrainedByOperator()) {
-            add(Harm.Kind.HALF_DONE, engine + " has lost the operator's drain");
+        if (!docker.links.isEmpty()) {
+            addViolation(Harm.Kind.OVERLAY_BROKEN, docker + " has a stale VXLAN link");
         }
     }
 
-    private void judgeService(Branch branch, Store.Service service) {
-        long running = running(branch, service);
+    private void checkStandaloneContainers(Docker docker) {
+        if (!scenario.has(Scenario.Trait.STANDALONE)) {
+            return;
+        }
+        if (!docker.standaloneRuns || docker.retiredRuns) {
+            addViolation(
+                    Harm.Kind.HALF_DONE,
+                    docker + " has a container that the restart has stopped or started",
+                    Excuse.CONTAINER_UNSEEN.when(simulation.calls.lookedLate.contains(docker.host)));
+        }
+        if (!docker.standaloneAttached) {
+            addViolation(Harm.Kind.HALF_DONE, docker + " has a container that is off its network");
+        }
+    }
+
+    private void checkLabelsAndAvailability(Docker docker, Store.Node node) {
+        Host host = docker.host;
+        if (!node.labels().contains(Store.Node.OWN)) {
+            addViolation(Harm.Kind.HALF_DONE, docker + " has lost its labels", exemptionForLostLabels(host));
+        }
+        if (node.isDrainedByHoldfast()) {
+            addViolation(Harm.Kind.HALF_DONE, docker + " stays drained");
+        }
+        if (docker.branch.drained.contains(host) && !node.isDrainedByOperator()) {
+            addViolation(Harm.Kind.HALF_DONE, docker + " has lost the operator's drain");
+        }
+    }
+
+    private void checkService(Branch branch, Store.Service service) {
+        long running = countRunningTasks(branch, service);
         int replicas = Bits.count(service.spec().hosts());
-        List<Docker> able = branch.store.nodes().stream()
+        List<Docker> eligible = branch.store.nodes().stream()
                 .filter(node -> node.isReady()
                         && !node.isDrainedByOperator()
                         && (service.allows(node) || !service.spec().hasData()))
                 .map(node -> node.host().docker)
                 .toList();
         if (running > replicas) {
-            add(Harm.Kind.TWO_WRITERS, service.id() + " has too many tasks");
-        } else if (running < replicas && !able.isEmpty()) {
+            addViolation(Harm.Kind.TWO_WRITERS, service.id() + " has too many tasks");
+        } else if (running < replicas && !eligible.isEmpty()) {
             List<String> completed = branch.store.tasks().stream()
                     .filter(task ->
                             task.service() == service.number() && task.state().equals("complete"))
                     .map(Store.Task::id)
                     .toList();
-            add(
+            addViolation(
                     Harm.Kind.SERVICE_DOWN,
                     service.id() + " does not run",
-                    Excuse.FORCED_BY_HAND.when(completed.stream().anyMatch(world.stoppedByHand::contains)),
+                    Excuse.FORCED_BY_HAND.when(completed.stream().anyMatch(simulation.stoppedByHand::contains)),
                     Excuse.STOPPED_BY_RIVAL.when(completed.stream()
-                            .anyMatch(id -> world.scheduler.stoppedBy.getOrDefault(id, branch) != branch)),
-                    branch.root == null ? null : gaveUp(branch.root.host, CallJudge.Change.REFRESH),
-                    able.stream()
-                            .filter(engine -> engine.networkDead)
+                            .anyMatch(id -> simulation.scheduler.stoppedBy.getOrDefault(id, branch) != branch)),
+                    branch.root.flatMap(forced -> exemptionForGivingUp(forced.host, CallJudge.Change.REFRESH)),
+                    eligible.stream()
+                            .filter(docker -> docker.networkDead)
                             .findFirst()
-                            .map(this::notRestarted)
-                            .orElse(null));
+                            .flatMap(this::exemptionForMissingRestart));
         }
     }
 
-    private long running(Branch branch, Store.Service service) {
-        return world.engines.stream()
-                .filter(engine -> engine.session && engine.branch == branch)
-                .flatMap(engine -> engine.containers.stream())
+    private long countRunningTasks(Branch branch, Store.Service service) {
+        return simulation.engines.stream()
+                .filter(docker -> docker.session && docker.branch == branch)
+                .flatMap(docker -> docker.containers.stream())
                 .filter(task -> task.service() == service.number())
                 .count();
     }
 
-    private Excuse notRestarted(Docker engine) {
+    private Optional<Excuse> exemptionForMissingRestart(Docker docker) {
         return Excuse.first(
-                gaveUp(engine.host, CallJudge.Change.RESTART),
-                Excuse.FORCED_BY_HAND.when(engine.forced == Docker.Forced.BY_HAND),
-                Excuse.RESTART_COSTS_QUORUM.when(keptQuorum.contains(engine.host)
-                        && (engine.branch.store.members() == 2 || engine.host.refuses(Reason.WOULD_LOSE_QUORUM))));
+                exemptionForGivingUp(docker.host, CallJudge.Change.RESTART),
+                Excuse.FORCED_BY_HAND.when(docker.forced == Docker.Forced.BY_HAND),
+                Excuse.RESTART_COSTS_QUORUM.when(refusedRestart.contains(docker.host)
+                        && (docker.branch.store.members() == 2 || docker.host.refuses(Reason.WOULD_LOSE_QUORUM))));
     }
 
-    private Excuse gaveUp(Host host, CallJudge.Change change) {
-        return Excuse.GAVE_UP.when(world.calls.wasRefused(host, change));
+    private Optional<Excuse> exemptionForGivingUp(Host host, CallJudge.Change change) {
+        return Excuse.GAVE_UP.when(simulation.calls.wasRefused(host, change));
     }
 
-    private Excuse labelsLeft(Host host) {
+    private Optional<Excuse> exemptionForLostLabels(Host host) {
         return Excuse.LABELS_LEFT_TO_A_PERSON.when(
-                world.calls.leaderless.contains(host) && anyRefuses(Reason.LABELS_WOULD_BE_LOST));
+                simulation.calls.leaderless.contains(host) && isAnyAgentRefusing(Reason.LABELS_WOULD_BE_LOST));
     }
 
-    private boolean anyRefuses(Reason... reasons) {
-        return world.hosts.stream().anyMatch(host -> host.refuses(reasons));
+    private boolean isAnyAgentRefusing(Reason... reasons) {
+        return simulation.hosts.stream().anyMatch(host -> host.refuses(reasons));
     }
 
-    private void add(Harm.Kind kind, String text, Excuse... excuses) {
-        found.add(new Harm(kind, text, Excuse.first(excuses)));
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    private void addViolation(Harm.Kind kind, String text, Optional<Excuse>... exemptions) {
+        violations.add(new Harm(kind, text, Excuse.first(exemptions)));
     }
 }

@@ -36,6 +36,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -44,28 +45,41 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The API of a simulated engine, and its host's kernel. Every change goes before the judges. */
+/**
+ * Implements the agent's gateways to Docker and to the kernel on top of a {@link Docker}. Calls take simulated
+ * time, in milliseconds, and fail as they do in real Docker. Every change that an agent requests is first passed
+ * to the {@link CallJudge}.
+ */
 final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministration, HostGateway {
 
     private static final JoinTokens TOKENS = new JoinTokens(new Secret("worker"), new Secret("manager"));
+    /** The Swarm config that the operator creates in {@link Fault.Kind#CONFIG}. */
     static final Spec CONFIG = new Spec(DroppedChange.Kind.CONFIG, "settings", "1", new Secret("{}"));
+    /** The ID of the standalone container that runs on an overlay network. */
     private static final String STANDALONE = "standalone";
-    private static final String RETIRED = "retired";
+    /** The ID of the {@code restart=always} container that its owner has stopped. */
+    private static final String STOPPED_BY_OWNER = "retired";
+
     private static final ApiReply<String> DONE = new ApiReply.Ok<>("done");
+    private static final int LEADER_WAIT_SECONDS = 20;
+    private static final long OVERLOAD_TIMEOUT = 5000;
+    private static final long JOIN_TIMEOUT = 20_000;
+    private static final int MAX_SLOW_RESPONSE_TIME = 8000;
+    private static final int VXLAN_PORT = 4789;
 
     private final AgentProcess process;
     private final Host host;
-    private final Docker engine;
-    private final Simulation world;
+    private final Docker docker;
+    private final Simulation simulation;
 
     EngineApi(AgentProcess process) {
         this.process = process;
         this.host = process.host;
-        this.engine = host.docker;
-        this.world = host.world;
+        this.docker = host.docker;
+        this.simulation = host.world;
     }
 
-    private static <T> ApiReply<T> down() {
+    private static <T> ApiReply<T> dockerDown() {
         return new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "dead");
     }
 
@@ -73,104 +87,109 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
         return new ApiReply.Refused<>(500, "rpc error: code = DeadlineExceeded");
     }
 
-    /** What every engine answers. */
-    private <T> ApiReply<T> local(Supplier<T> answer) {
+    /** Simulates a request that any running daemon can serve. */
+    private <T> ApiReply<T> callDaemon(Supplier<T> handler) {
         process.passBriefly();
-        return engine.runs() ? new ApiReply.Ok<>(answer.get()) : down();
+        return docker.runs() ? new ApiReply.Ok<>(handler.get()) : dockerDown();
     }
 
-    /** What only a leader answers. During an election the request waits. */
-    private <T> ApiReply<T> led(Function<Store, T> answer) {
+    /** Simulates a request that needs a leader. During an election, the request blocks until it times out. */
+    private <T> ApiReply<T> callLeader(Function<Store, T> handler) {
         process.passBriefly();
         if (host.has(Fault.Kind.OVERLOAD)) {
-            process.pass(5000);
+            process.pass(OVERLOAD_TIMEOUT);
             return timeout();
         }
-        for (int second = 0; engine.runs(); second++) {
-            if (engine.forcing || second == 20) {
+        for (int second = 0; docker.runs(); second++) {
+            if (docker.forcing || second == LEADER_WAIT_SECONDS) {
                 return timeout();
             }
-            if (!engine.listens()) {
+            if (!docker.listens()) {
                 return new ApiReply.Refused<>(503, "This node is not a swarm manager.");
             }
-            if (engine.leader() != null) {
-                engine.see();
-                return new ApiReply.Ok<>(answer.apply(engine.copy));
+            if (docker.leader().isPresent()) {
+                docker.see();
+                return new ApiReply.Ok<>(handler.apply(docker.copy));
             }
-            if (second == 0 && world.time.now() >= engine.leaderlessAt) {
+            if (second == 0 && simulation.time.now() >= docker.leaderlessAt) {
                 return new ApiReply.Refused<>(500, Swarms.NO_LEADER_MESSAGE);
             }
             process.pass(1000);
         }
-        return down();
+        return dockerDown();
     }
 
-    private ApiReply<String> change(Change change, String subject, Supplier<ApiReply<String>> effect) {
+    /** Has the change checked, and applies its effect unless Docker is rejecting changes. */
+    private ApiReply<String> applyChange(Change change, String subject, Supplier<ApiReply<String>> effect) {
         process.pass(0);
         if (host.watchdogs.contains(process)) {
             host.tell("has its watchdog " + change + " " + subject);
         } else {
-            world.calls.call(host, change, subject);
+            simulation.calls.call(host, change, subject);
         }
         ApiReply<String> reply = host.has(Fault.Kind.REFUSALS) && change != Change.FORCE ? timeout() : effect.get();
         process.passBriefly();
         return reply;
     }
 
-    /** @param effect gives null if the leader refuses */
-    private ApiReply<String> commit(Change change, String subject, UnaryOperator<Store> effect) {
-        return change(change, subject, () -> {
-            if (!world.raft.commits(engine)) {
-                return engine.runs() ? timeout() : down();
+    /** Commits an update of the Raft state. */
+    private ApiReply<String> commit(Change change, String subject, UnaryOperator<Store> update) {
+        return commitIfValid(change, subject, store -> Optional.of(update.apply(store)));
+    }
+
+    /** Commits an update of the Raft state. The leader rejects the request if {@code update} returns empty. */
+    private ApiReply<String> commitIfValid(Change change, String subject, Function<Store, Optional<Store>> update) {
+        return applyChange(change, subject, () -> {
+            if (!simulation.raft.commits(docker)) {
+                return docker.runs() ? timeout() : dockerDown();
             }
-            Store changed = effect.apply(engine.branch.store);
-            if (changed == null) {
+            Optional<Store> changed = update.apply(docker.branch.store);
+            if (changed.isEmpty()) {
                 return new ApiReply.Refused<>(400, "rpc error: code = FailedPrecondition");
             }
-            engine.branch.store = changed;
-            world.engines.forEach(Docker::see);
+            docker.branch.store = changed.get();
+            simulation.engines.forEach(Docker::see);
             return DONE;
         });
     }
 
-    // ---- the Swarm
+    // ---- Swarm state and forcing a new cluster
 
     @Override
     public EngineReplies observe() {
         if (host.has(Fault.Kind.SLOW_ENGINE)) {
-            process.pass(host.random.nextInt(8000));
+            process.pass(host.random.nextInt(MAX_SLOW_RESPONSE_TIME));
         }
-        ApiReply<List<SwarmNode>> nodes =
-                led(store -> store.nodes().stream().map(this::node).toList());
-        if (!engine.runs()) {
+        ApiReply<List<SwarmNode>> nodes = callLeader(
+                store -> store.nodes().stream().map(this::toSwarmNode).toList());
+        if (!docker.runs()) {
             return Swarms.down();
         }
-        if (engine.joinHangs) {
+        if (docker.joinHangs) {
             return new EngineReplies(
                     new ApiReply.Ok<>(new EngineReplies.EngineInfo("pending", false, "", "", "", List.of(), null)),
                     nodes);
         }
-        if (engine.nodeId.isEmpty()) {
+        if (!docker.isInSwarm()) {
             return Swarms.inactive();
         }
         List<Manager> remotes = new ArrayList<>();
-        for (Store.Node node : (engine.copy == null ? engine.branch.store : engine.copy).nodes()) {
+        for (Store.Node node : (docker.copy == null ? docker.branch.store : docker.copy).nodes()) {
             if (node.member()) {
                 remotes.add(new Manager(node.id(), "", endpoint(node), "", false));
             }
         }
+        ClusterFacts cluster =
+                new ClusterFacts("cluster1", simulation.scenario.has(Scenario.Trait.AUTOLOCK), VXLAN_PORT, "the CA", 0);
         return new EngineReplies(
                 new ApiReply.Ok<>(new EngineReplies.EngineInfo(
-                        engine.booting ? "pending" : "active",
-                        engine.copy != null,
-                        engine.nodeId,
+                        docker.booting ? "pending" : "active",
+                        docker.copy != null,
+                        docker.nodeId(),
                         host.address,
                         "",
                         remotes,
-                        nodes instanceof ApiReply.Ok
-                                ? new ClusterFacts(
-                                        "cluster1", world.scenario.has(Scenario.Trait.AUTOLOCK), 4789, "the CA", 0)
-                                : null)),
+                        nodes instanceof ApiReply.Ok ? cluster : null)),
                 nodes);
     }
 
@@ -178,24 +197,23 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
         return new Endpoint(node.host().address, Endpoint.SWARM_PORT);
     }
 
-    private SwarmNode node(Store.Node node) {
-        Host there = node.host();
-        boolean reached = Bits.has(engine.branch.reached, there.id) && there.docker.nodeId.equals(node.id());
-        Manager manager = node.member()
-                ? new Manager(
-                        node.id(),
-                        there.name,
-                        endpoint(node),
-                        reached ? "reachable" : "unreachable",
-                        engine.leader().nodeId.equals(node.id()))
-                : null;
+    private Manager toManager(Store.Node node) {
+        boolean reachable = Bits.has(docker.branch.reached, node.host().id) && node.isCurrent();
+        boolean leader = docker.leader().orElseThrow().hasNodeId(node.id());
+        return new Manager(
+                node.id(), node.host().name, endpoint(node), reachable ? "reachable" : "unreachable", leader);
+    }
+
+    private SwarmNode toSwarmNode(Store.Node node) {
+        Host nodeHost = node.host();
+        Manager manager = node.member() ? toManager(node) : null;
         return new SwarmNode(
                 node.id(),
-                there.name,
+                nodeHost.name,
                 node.manager() ? "manager" : "worker",
                 node.isDrainedByOperator() ? "drain" : "active",
                 node.state(),
-                there.address,
+                nodeHost.address,
                 node.version(),
                 node.labels().contains(Store.Node.OWN) ? Set.of(Store.Node.OWN) : Set.of(),
                 manager,
@@ -206,57 +224,61 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
 
     @Override
     public ApiReply<String> forceNewCluster(ForceRequest request) {
-        return change(Change.FORCE, "", () -> {
-            world.forces.force(host);
+        return applyChange(Change.FORCE, "", () -> {
+            simulation.forces.force(host);
             if (hasLiveRestore()
-                    || world.scenario.has(Scenario.Trait.AUTOLOCK)
+                    || simulation.scenario.has(Scenario.Trait.AUTOLOCK)
                     || !request.advertiseAddress().equals(Swarms.ip(host.address))) {
-                world.blame(
+                simulation.blame(
                         Harm.Kind.NODE_BROKEN, host + " has stopped its node for a force, and can't start a new one");
             }
-            host.forcedAt = world.time.now();
+            host.forcedAt = simulation.time.now();
             return force();
         });
     }
 
     @Override
     public Watchdog startPinWatchdog() {
-        long readyAt = world.time.now() + (host.has(Fault.Kind.SLOW_DISK) ? 12_000 : 1000);
+        long readyAt = simulation.time.now() + (host.has(Fault.Kind.SLOW_DISK) ? 12_000 : 1000);
         return new Watchdog() {
             @Override
             public void awaitReady() {
-                process.pass(Math.max(0, readyAt - world.time.now()));
+                process.pass(Math.max(0, readyAt - simulation.time.now()));
             }
 
             @Override
             public void arm(List<Call.Tie> pins) {
-                AgentProcess own = new AgentProcess(host);
-                EngineApi api = new EngineApi(own);
-                host.watchdogs.add(own);
-                own.start(() -> {
+                AgentProcess watchdogProcess = new AgentProcess(host);
+                EngineApi api = new EngineApi(watchdogProcess);
+                host.watchdogs.add(watchdogProcess);
+                watchdogProcess.start(() -> {
                     try {
-                        new PinWatchdog(api, api, own, own).watch(pins);
+                        new PinWatchdog(api, api, watchdogProcess, watchdogProcess).watch(pins);
                     } catch (InterruptedException e) {
                         throw new AssertionError(e);
                     }
-                    host.watchdogs.remove(own);
+                    host.watchdogs.remove(watchdogProcess);
                 });
             }
         };
     }
 
     private ApiReply<String> force() {
-        if (!engine.runs()) {
-            return down();
+        if (!docker.runs()) {
+            return dockerDown();
         }
-        long takes = host.has(Fault.Kind.SLOW_ENGINE) ? world.between(10, 40) : 500 + host.random.nextInt(21_500);
-        boolean works = host.random.nextInt(10) > 0 && !host.has(Fault.Kind.FORCE_FAILS);
-        // The engine answers soon after its node is ready.
-        engine.force(takes - host.random.nextInt(500), works, true);
-        process.pass(takes);
-        return !engine.runs()
-                ? down()
-                : works && host.random.nextInt(3) > 0 ? DONE : new ApiReply.Refused<>(503, "context deadline exceeded");
+        long duration =
+                host.has(Fault.Kind.SLOW_ENGINE) ? simulation.between(10, 40) : 500 + host.random.nextInt(21_500);
+        boolean succeeds = host.random.nextInt(10) > 0 && !host.has(Fault.Kind.FORCE_FAILS);
+        // Docker replies shortly after the new node is ready.
+        docker.force(duration - host.random.nextInt(500), succeeds, true);
+        process.pass(duration);
+        if (!docker.runs()) {
+            return dockerDown();
+        }
+        // One successful force in three still returns an error.
+        boolean reportsSuccess = succeeds && host.random.nextInt(3) > 0;
+        return reportsSuccess ? DONE : new ApiReply.Refused<>(503, "context deadline exceeded");
     }
 
     @Override
@@ -266,67 +288,81 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
 
     @Override
     public long lastIndex() {
-        // In Docker, a version is the index of the entry before the one that wrote it.
-        return engine.copy == null ? 0 : engine.copy.index() + 1;
+        // An object's version in Docker is one less than the index of the Raft entry that wrote the object.
+        return docker.copy == null ? 0 : docker.copy.index() + 1;
     }
 
-    // ---- services
+    // ---- Services and containers
 
     @Override
     public ApiReply<List<SwarmService>> services() {
-        return led(store -> store.services().stream().map(EngineApi::service).toList());
+        return callLeader(store ->
+                store.services().stream().map(EngineApi::toSwarmService).toList());
     }
 
-    private static SwarmService service(Store.Service s) {
+    private static SwarmService toSwarmService(Store.Service service) {
         return new SwarmService(
-                s.id(),
-                s.id(),
-                Bits.count(s.spec().hosts()),
-                s.labels(),
+                service.id(),
+                service.id(),
+                Bits.count(service.spec().hosts()),
+                service.labels(),
                 List.of(),
-                s.version(),
+                service.version(),
                 false,
-                s.spec().hasData(),
+                service.spec().hasData(),
                 false,
-                SwarmService.Template.of(s.constraints()));
+                SwarmService.Template.of(service.constraints()));
     }
 
     @Override
     public ApiReply<List<SwarmTask>> tasks() {
-        return led(
-                store -> TaskTimes.inOrder(store.tasks().reversed(), Store.Task::created, task -> task(task, store)));
+        return callLeader(store ->
+                TaskTimes.inOrder(store.tasks().reversed(), Store.Task::created, task -> toSwarmTask(task, store)));
     }
 
-    private SwarmTask task(Store.Task t, Store store) {
-        String desired = !t.wanted() ? "shutdown" : engine.branch.ledAt < t.startsAt() ? "ready" : "running";
+    private String desiredState(Store.Task task) {
+        if (!task.wanted()) {
+            return "shutdown";
+        }
+        boolean inRestartDelay = docker.branch.ledAt < task.startsAt();
+        return inRestartDelay ? "ready" : "running";
+    }
+
+    private SwarmTask toSwarmTask(Store.Task task, Store store) {
         return new SwarmTask(
-                t.id(),
-                store.services().get(t.service()).id(),
-                t.node(),
-                t.slot(),
-                desired,
-                t.state(),
+                task.id(),
+                store.services().get(task.service()).id(),
+                task.node().orElse(""),
+                task.slot(),
+                desiredState(task),
+                task.state(),
                 "",
-                t.at(),
-                world.scenario.has(Scenario.Trait.INGRESS) ? Map.of("overlay", "10.1.0.1") : Map.of());
+                task.at(),
+                simulation.scenario.has(Scenario.Trait.INGRESS) ? Map.of("overlay", "10.1.0.1") : Map.of());
     }
 
     @Override
     public ApiReply<List<TaskContainer>> containers() {
-        return local(() -> engine.containers.stream()
-                .map(t -> new TaskContainer(t.id(), t.id(), "s" + t.service(), "s" + t.service(), t.node(), false))
+        return callDaemon(() -> docker.containers.stream()
+                .map(task -> new TaskContainer(
+                        task.id(),
+                        task.id(),
+                        "s" + task.service(),
+                        "s" + task.service(),
+                        task.node().orElseThrow(),
+                        false))
                 .toList());
     }
 
     @Override
-    public ApiReply<String> pin(String serviceId, String home) {
+    public ApiReply<String> pin(String serviceId, String dataHost) {
         return commit(Change.PIN, serviceId, store -> {
             Store.Service service = store.service(serviceId);
             return store.with(
                     service,
-                    Stream.concat(withoutPin(service), Stream.of("node.hostname==" + home))
+                    Stream.concat(withoutPin(service), Stream.of("node.hostname==" + dataHost))
                             .toList(),
-                    Map.of(SwarmService.PIN, home));
+                    Map.of(SwarmService.PIN, dataHost));
         });
     }
 
@@ -341,6 +377,7 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
                         Map.of()));
     }
 
+    /** Returns the service's constraints without Holdfast's pin, which is always the last constraint. */
     private static Stream<String> withoutPin(Store.Service service) {
         return service.constraints().stream().limit(service.constraints().size() - (service.isPinned() ? 1 : 0));
     }
@@ -348,58 +385,68 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
     @Override
     public ApiReply<String> refresh(String serviceId) {
         return commit(Change.REFRESH, serviceId, store -> {
-            world.scheduler.refresh(engine.branch, store.service(serviceId));
-            return engine.branch.store;
+            simulation.scheduler.refresh(docker.branch, store.service(serviceId));
+            return docker.branch.store;
         });
     }
 
     @Override
     public ApiReply<Set<String>> gossipPeers() {
-        return local(() -> world.engines.stream()
-                .filter(other -> other == engine
-                        ? engine.isActive() && !engine.networkDead
-                        : gossips(engine) && gossips(other) && host.reaches(other.host))
+        return callDaemon(() -> simulation.engines.stream()
+                .filter(this::isGossipPeer)
                 .map(other -> other.host.address)
                 .collect(Collectors.toSet()));
     }
 
-    private static boolean gossips(Docker any) {
-        return any.isActive() && !any.networkDead && !any.gossipLost && any.cutOffBy == null;
+    private boolean isGossipPeer(Docker other) {
+        if (other == docker) {
+            return docker.isActive() && !docker.networkDead;
+        }
+        return isGossiping(docker) && isGossiping(other) && host.reaches(other.host);
+    }
+
+    private static boolean isGossiping(Docker daemon) {
+        return daemon.isActive() && !daemon.networkDead && !daemon.gossipLost && daemon.cutOffBy == null;
     }
 
     @Override
     public ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress) {
-        return led(store -> world.scenario.has(Scenario.Trait.INGRESS)
-                ? List.of(new LoadBalancer(
-                        "ingress",
-                        "lb" + engine.balancer,
-                        engine.balancerCreated,
-                        gossips(engine) ? Set.of("g" + engine.gossip) : Set.of(),
-                        store.services().stream().map(Store.Service::id).collect(Collectors.toSet())))
-                : List.of());
+        return callLeader(
+                store -> simulation.scenario.has(Scenario.Trait.INGRESS) ? List.of(ingressBalancer(store)) : List.of());
+    }
+
+    private LoadBalancer ingressBalancer(Store store) {
+        return new LoadBalancer(
+                "ingress",
+                "lb" + docker.balancer,
+                docker.balancerCreated,
+                isGossiping(docker) ? Set.of("g" + docker.gossip) : Set.of(),
+                store.services().stream().map(Store.Service::id).collect(Collectors.toSet()));
     }
 
     @Override
     public ApiReply<List<StandaloneContainer>> standalone() {
-        return local(() -> world.scenario.has(Scenario.Trait.STANDALONE)
-                ? List.of(
-                        new StandaloneContainer(
-                                STANDALONE, STANDALONE, engine.standaloneRuns, true, engine.standaloneStarted),
-                        new StandaloneContainer(RETIRED, RETIRED, engine.retiredRuns, true, Instant.EPOCH))
-                : List.of());
+        return callDaemon(
+                () -> simulation.scenario.has(Scenario.Trait.STANDALONE) ? standaloneContainers() : List.of());
+    }
+
+    private List<StandaloneContainer> standaloneContainers() {
+        return List.of(
+                new StandaloneContainer(STANDALONE, STANDALONE, docker.standaloneRuns, true, docker.standaloneStarted),
+                new StandaloneContainer(STOPPED_BY_OWNER, STOPPED_BY_OWNER, docker.retiredRuns, true, Instant.EPOCH));
     }
 
     @Override
     public ApiReply<String> start(String containerId) {
-        return change(
+        return applyChange(
                 Change.START_CONTAINER,
                 containerId,
-                () -> local(() -> {
-                    if (containerId.equals(RETIRED)) {
-                        engine.retiredRuns = true;
+                () -> callDaemon(() -> {
+                    if (containerId.equals(STOPPED_BY_OWNER)) {
+                        docker.retiredRuns = true;
                     } else {
-                        engine.standaloneRuns = true;
-                        engine.standaloneStarted = host.wall();
+                        docker.standaloneRuns = true;
+                        docker.standaloneStarted = host.wall();
                     }
                     return "started";
                 }));
@@ -410,57 +457,58 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
         return List.of();
     }
 
-    // ---- members
+    // ---- Membership
 
     @Override
     public ApiReply<NodeSetup> setup() {
-        return local(() -> new NodeSetup(
+        return callDaemon(() -> new NodeSetup(
                 NodeAddresses.DEFAULTS,
-                world.scenario.has(Scenario.Trait.STANDALONE) && engine.standaloneAttached
+                simulation.scenario.has(Scenario.Trait.STANDALONE) && docker.standaloneAttached
                         ? List.of(new Attachment(STANDALONE, "overlay", List.of()))
                         : List.of()));
     }
 
     @Override
     public ApiReply<String> attach(Attachment attachment) {
-        return change(Change.ATTACH, "", () -> {
-            engine.standaloneAttached |= engine.session;
-            return engine.session ? DONE : timeout();
+        return applyChange(Change.ATTACH, "", () -> {
+            docker.standaloneAttached |= docker.session;
+            return docker.session ? DONE : timeout();
         });
     }
 
     @Override
     public ApiReply<String> leave() {
-        return change(engine.joinHangs ? Change.ABORT_JOIN : Change.LEAVE, "", () -> {
-            if (!engine.runs()) {
-                return down();
+        return applyChange(docker.joinHangs ? Change.ABORT_JOIN : Change.LEAVE, "", () -> {
+            if (!docker.runs()) {
+                return dockerDown();
             }
-            world.data.stops(engine);
-            engine.leave();
-            process.pass(world.between(4, 6));
+            simulation.data.stops(docker);
+            docker.leave();
+            process.pass(simulation.between(4, 6));
             return DONE;
         });
     }
 
     @Override
     public ApiReply<String> join(JoinRequest request) {
-        return change(Change.JOIN, "", () -> {
+        return applyChange(Change.JOIN, "", () -> {
             for (Endpoint manager : request.managers()) {
-                Host there = world.host(manager);
-                if (engine.runs()
-                        && engine.nodeId.isEmpty()
-                        && host.reaches(there)
-                        && world.raft.commits(there.docker)) {
-                    if (engine.joinHangs || host.random.nextInt(4) == 0) {
-                        engine.joinHangs = true;
-                        process.pass(20_000);
+                Host managerHost = simulation.host(manager);
+                if (docker.runs()
+                        && !docker.isInSwarm()
+                        && host.reaches(managerHost)
+                        && simulation.raft.commits(managerHost.docker)) {
+                    // One join in four hangs until it is aborted.
+                    if (docker.joinHangs || host.random.nextInt(4) == 0) {
+                        docker.joinHangs = true;
+                        process.pass(JOIN_TIMEOUT);
                         return timeout();
                     }
-                    engine.join(
-                            there.docker.branch,
+                    docker.join(
+                            managerHost.docker.branch,
                             request.token().equals(TOKENS.manager()),
                             "drain".equals(request.availability()));
-                    process.pass(world.between(1, 3));
+                    process.pass(simulation.between(1, 3));
                     return DONE;
                 }
             }
@@ -470,28 +518,28 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
 
     @Override
     public ApiReply<JoinTokens> tokens() {
-        return led(_ -> TOKENS);
+        return callLeader(_ -> TOKENS);
     }
 
     @Override
     public ApiReply<SwarmObjects> inventory() {
-        return led(store -> new SwarmObjects(store.services().stream()
-                .map(s -> new SwarmObjects.Item("service", s.id(), s.id(), ""))
+        return callLeader(store -> new SwarmObjects(store.services().stream()
+                .map(service -> new SwarmObjects.Item("service", service.id(), service.id(), ""))
                 .toList()));
     }
 
-    /** It takes no time, because the caller holds a lock. */
+    /** Takes no simulated time, because the caller holds a lock and sleeping would block the whole simulation. */
     @Override
-    public ApiReply<Set<String>> readSpecs(Consumer<Spec> each) {
-        if (engine.leader() == null) {
+    public ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer) {
+        if (docker.leader().isEmpty()) {
             return timeout();
         }
-        each.accept(new Spec(DroppedChange.Kind.SWARM, "default", "1", null));
-        if (engine.copy.hasConfig()) {
-            each.accept(CONFIG);
+        consumer.accept(new Spec(DroppedChange.Kind.SWARM, "default", "1", null));
+        if (docker.copy.hasConfig()) {
+            consumer.accept(CONFIG);
         }
-        return new ApiReply.Ok<>(engine.copy.nodes().stream()
-                .map(this::node)
+        return new ApiReply.Ok<>(docker.copy.nodes().stream()
+                .map(this::toSwarmNode)
                 .filter(SwarmNode::isHealthy)
                 .map(SwarmNode::id)
                 .collect(Collectors.toSet()));
@@ -499,67 +547,61 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
 
     @Override
     public ApiReply<String> demote(String nodeId) {
-        return commit(
-                Change.DEMOTE,
-                nodeId,
-                store -> store.node(nodeId) == null
-                        ? null
-                        : store.with(store.node(nodeId).withRole(false)));
+        return commitIfValid(
+                Change.DEMOTE, nodeId, store -> store.findNode(nodeId).map(node -> store.with(node.withRole(false))));
     }
 
     @Override
     public ApiReply<String> inherit(String from, String to) {
-        return commit(
+        return commitIfValid(
                 Change.INHERIT,
                 to,
-                store -> store.node(from) == null || store.node(to) == null
-                        ? null
-                        : store.with(store.node(to)
-                                .withLabel(
-                                        Store.Node.OWN,
-                                        store.node(from).labels().contains(Store.Node.OWN))
-                                .withLabel(
-                                        Store.Node.OPERATOR_DRAIN,
-                                        store.node(from).isDrainedByOperator())));
+                store -> store.findNode(from)
+                        .flatMap(source -> store.findNode(to).map(target -> copyLabels(source, target)))
+                        .map(store::with));
+    }
+
+    private static Store.Node copyLabels(Store.Node source, Store.Node target) {
+        return target.withLabel(Store.Node.OWN, source.labels().contains(Store.Node.OWN))
+                .withLabel(Store.Node.OPERATOR_DRAIN, source.isDrainedByOperator());
     }
 
     @Override
     public ApiReply<String> setDrained(String nodeId, boolean drained) {
-        return commit(drained ? Change.DRAIN : Change.ACTIVATE, nodeId, store -> {
-            Store.Node node = store.node(nodeId);
-            if (node == null) {
-                return null;
-            }
-            if (drained && Raft.isHeard(engine.branch, node)) {
-                world.data.stops(node.host().docker);
-            }
-            return store.with(node.withLabel(SwarmNode.DRAINED, drained && !node.isDrainedByOperator()));
-        });
+        return commitIfValid(
+                drained ? Change.DRAIN : Change.ACTIVATE,
+                nodeId,
+                store -> store.findNode(nodeId).map(node -> {
+                    if (drained && Raft.isHeard(docker.branch, node)) {
+                        simulation.data.stops(node.host().docker);
+                    }
+                    return store.with(node.withLabel(SwarmNode.DRAINED, drained && !node.isDrainedByOperator()));
+                }));
     }
 
     @Override
     public ApiReply<String> snapshot() {
         return commit(Change.SNAPSHOT, "", store -> {
-            engine.hasSnapshot = true;
+            docker.hasSnapshot = true;
             return store;
         });
     }
 
     @Override
     public ApiReply<Daemon> daemon() {
-        return local(() -> new Daemon("run" + engine.starts, null));
+        return callDaemon(() -> new Daemon("run" + docker.starts, null));
     }
 
     @Override
     public ApiReply<String> stop(String containerId) {
-        return change(
+        return applyChange(
                 Change.STOP_CONTAINER,
                 containerId,
-                () -> local(() -> {
-                    if (containerId.equals(RETIRED)) {
-                        engine.retiredRuns = false;
+                () -> callDaemon(() -> {
+                    if (containerId.equals(STOPPED_BY_OWNER)) {
+                        docker.retiredRuns = false;
                     } else {
-                        engine.standaloneRuns = false;
+                        docker.standaloneRuns = false;
                     }
                     return "stopped";
                 }));
@@ -567,47 +609,49 @@ final class EngineApi implements SwarmGateway, ServiceGateway, SwarmAdministrati
 
     @Override
     public ApiReply<String> removeNode(String nodeId) {
-        return commit(Change.REMOVE, nodeId, store -> {
-            Store.Node node = store.node(nodeId);
-            return node == null || node.member() || !node.isDown() ? null : store.without(node);
-        });
+        return commitIfValid(
+                Change.REMOVE,
+                nodeId,
+                store -> store.findNode(nodeId)
+                        .filter(node -> !node.member() && node.isDown())
+                        .map(store::without));
     }
 
-    // ---- the host
+    // ---- Host and kernel
 
     @Override
     public ApiReply<String> restartEngine(List<String> command) {
-        return change(Change.RESTART, "", () -> {
-            long takes = host.random.nextBoolean() ? world.between(3, 6) : world.between(6, 25);
-            world.data.stops(engine);
-            engine.restart(takes);
-            process.pass(takes);
-            return engine.runs() ? DONE : down();
+        return applyChange(Change.RESTART, "", () -> {
+            long duration = host.random.nextBoolean() ? simulation.between(3, 6) : simulation.between(6, 25);
+            simulation.data.stops(docker);
+            docker.restart(duration);
+            process.pass(duration);
+            return docker.runs() ? DONE : dockerDown();
         });
     }
 
     @Override
     public boolean isStalled(Endpoint manager) {
-        return world.raft.isStalled(host, world.host(manager));
+        return simulation.raft.isStalled(host, simulation.host(manager));
     }
 
     @Override
     public ApiReply<String> reset(Endpoint manager) {
-        return change(Change.RESET, manager.host(), () -> {
-            world.raft.reset(host, world.host(manager));
+        return applyChange(Change.RESET, manager.host(), () -> {
+            simulation.raft.reset(host, simulation.host(manager));
             return DONE;
         });
     }
 
     @Override
     public Map<Integer, String> linksDown() {
-        return engine.links.keySet().stream().collect(Collectors.toMap(index -> index, "vx-%06x-abcde"::formatted));
+        return docker.links.keySet().stream().collect(Collectors.toMap(index -> index, "vx-%06x-abcde"::formatted));
     }
 
     @Override
     public ApiReply<String> removeLink(int index) {
-        return change(Change.REMOVE_LINK, Integer.toString(index), () -> {
-            engine.links.remove(index);
+        return applyChange(Change.REMOVE_LINK, Integer.toString(index), () -> {
+            docker.links.remove(index);
             return DONE;
         });
     }

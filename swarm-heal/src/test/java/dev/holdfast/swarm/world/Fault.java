@@ -1,81 +1,83 @@
 package dev.holdfast.swarm.world;
 
 /**
- * Something that goes wrong for a while.
+ * A failure or an operator's intervention that a {@link Scenario} injects into the simulation. Hosts and
+ * networks are numbered from 1, and a component that the kind does not use is 0.
  *
- * @param kind what
- * @param at when it begins, seconds
- * @param lasts for how long, seconds
- * @param host whom it happens to, from 1 on; for {@link Kind#SPLIT} the hosts of one side, as bits
- * @param other the other host of a pair
- * @param network on which it happens, from 1 on; 0 where it is about no network
+ * @param kind what happens
+ * @param at when the fault begins, counted from the start of the simulation
+ * @param lasts how long the fault lasts, or {@link #FOR_GOOD}
+ * @param host the affected host; for {@link Kind#SPLIT}, the hosts on one side as a {@link Bits} set
+ * @param other the second host of {@link Kind#PAIR} and {@link Kind#ONE_WAY}; for {@link Kind#CLOCK}, the jump
+ *     in hours
+ * @param network the affected network
  */
 public record Fault(Kind kind, int at, int lasts, int host, int other, int network) {
 
-    /** Longer than any world lasts. */
+    /** The duration of a fault that lasts until the simulation ends all faults for its final check. */
     static final int FOR_GOOD = 99_999;
 
-    /** What can go wrong. */
+    /** The kinds of fault. The order matters, because {@link Scenarios} draws from ranges of these constants. */
     public enum Kind {
-        /** The host has no power; afterwards it boots. */
+        /** The host loses power, and boots when the fault ends. */
         POWER,
-        /** The engine is stopped. */
+        /** The Docker daemon is stopped. */
         ENGINE,
-        /** The agent is killed, wherever it is; afterwards it starts anew. */
+        /** The agent is killed, and restarts when the fault ends. */
         AGENT,
-        /** The host stands still, and its clock goes on. */
+        /** The host freezes while its monotonic clock keeps running. */
         PAUSE,
-        /** The host stands still, and so does its clock. */
+        /** The host freezes together with its monotonic clock. */
         SUSPEND,
-        /** Each synced write takes up to some seconds. */
+        /** Each write to disk takes up to several seconds. */
         SLOW_DISK,
-        /** The engine takes seconds to answer, and a force half a minute. */
+        /** Docker takes seconds to respond, and about half a minute to force a new cluster. */
         SLOW_ENGINE,
-        /** The wall clock jumps, there and back. */
+        /** The wall clock jumps, and jumps back when the fault ends. */
         CLOCK,
-        /** The host has no link on one network. */
+        /** The host's network card loses its carrier. */
         CARD,
-        /** The host hears nothing on one network, but is heard. */
+        /** The host can send packets but receives none. */
         DEAF,
-        /** The host is not heard on one network, but hears. */
+        /** The host can receive packets, but the packets that it sends are lost. */
         MUTE,
-        /** Two hosts do not reach each other on one network. */
+        /** Packets between two hosts are lost in both directions. */
         PAIR,
-        /** The second host does not hear the first one on one network. */
+        /** Packets from the first host to the second host are lost. */
         ONE_WAY,
-        /** One network falls into two; the gateway stays with those that are not named. */
+        /** The network is partitioned. The given hosts are separated from the other hosts and from the gateway. */
         SPLIT,
-        /** One network is dead. */
+        /** The network's switch fails, so that every host loses its carrier. */
         SWITCH,
         /** A firewall on the host drops all traffic with other hosts. They still answer ARP, and the gateway answers. */
         FIREWALL,
         /** The disk of the state folder is full. */
         DISK_FULL,
-        /** The state folder can't be written. */
+        /** The state folder is read-only. */
         READ_ONLY,
-        /** An operator sets the policy {@code observe}, and later takes that back. */
+        /** An operator sets the healing policy to {@code observe}, and restores the policy when the fault ends. */
         OBSERVE,
-        /** An operator forces the host, if the quorum is lost. */
+        /** An operator runs {@code docker swarm init --force-new-cluster} on the host, if the quorum is lost. */
         BY_HAND,
-        /** An operator makes a manager leave and join again, if its vote can be spared. Its old entry stays in raft. */
+        /** An operator makes a manager leave and rejoin, if the quorum allows that. The old entry stays in Raft. */
         REJOINED,
-        /** An operator creates a config. */
+        /** An operator creates a Swarm config, a change that a later force may drop. */
         CONFIG,
-        /** The engine has left a VXLAN link behind. */
+        /** Docker leaves a stale VXLAN link behind. */
         STALE_LINK,
-        /** Every change but a force fails. */
+        /** Docker rejects every change except forcing a new cluster. */
         REFUSALS,
-        /** An operator drains the node for good. */
+        /** An operator drains the node permanently. */
         DRAIN,
-        /** The engine loses its gossip until it is restarted. */
+        /** The Docker daemon drops out of the overlay gossip until it is restarted. */
         GOSSIP,
 
-        // Only hand-written worlds have the following faults.
+        // The following faults occur only in hand-written scenarios.
         /** An operator runs {@code holdfast heal now}. */
         HEAL_NOW,
-        /** An operator restores the raft data from a backup made before the world began. */
+        /** An operator restores the Raft state from a backup that was taken at the start of the simulation. */
         RESTORED,
-        /** The engine has {@code live-restore}, with which it can't start a node. */
+        /** Docker has {@code live-restore} enabled, which prevents it from starting a Swarm node. */
         LIVE_RESTORE,
         /** The agent is configured to advertise an address that the host lacks. */
         WRONG_ADDRESS,
@@ -89,28 +91,41 @@ public record Fault(Kind kind, int at, int lasts, int host, int other, int netwo
         }
     }
 
+    /** Creates a fault that affects a single host and no particular network. */
+    static Fault onHost(Kind kind, int startSecond, int durationSeconds, int host) {
+        return new Fault(kind, startSecond, durationSeconds, host, 0, 0);
+    }
+
+    /** Creates a fault that affects a host's connection to one network. */
+    static Fault onNetwork(Kind kind, int startSecond, int durationSeconds, int host, int network) {
+        return new Fault(kind, startSecond, durationSeconds, host, 0, network);
+    }
+
     Fault lasting(int seconds) {
         return new Fault(kind, at, seconds, host, other, network);
     }
 
-    Fault withHosts(int changed, int changedOther) {
-        return new Fault(kind, at, lasts, changed, changedOther, network);
+    Fault withHosts(int newHost, int newOther) {
+        return new Fault(kind, at, lasts, newHost, newOther, network);
     }
 
-    Fault withNetwork(int changed) {
-        return new Fault(kind, at, lasts, host, other, changed);
+    Fault withNetwork(int newNetwork) {
+        return new Fault(kind, at, lasts, host, other, newNetwork);
     }
 
-    /** {@return a line of a {@link Scenario}} */
+    /** Returns the fault as a line in the {@link ScenarioFormat}. */
     @Override
     public String toString() {
-        return "%s at=%d lasts=%d%s%s%s"
-                .formatted(
-                        kind,
-                        at,
-                        lasts,
-                        host == 0 ? "" : kind == Kind.SPLIT ? " hosts=" + Scenario.digits(host) : " host=" + host,
-                        other == 0 ? "" : " other=" + other,
-                        network == 0 ? "" : " network=" + network);
+        StringBuilder line = new StringBuilder("%s at=%d lasts=%d".formatted(kind, at, lasts));
+        if (host != 0) {
+            line.append(kind == Kind.SPLIT ? " hosts=" + ScenarioFormat.formatHosts(host) : " host=" + host);
+        }
+        if (other != 0) {
+            line.append(" other=").append(other);
+        }
+        if (network != 0) {
+            line.append(" network=").append(network);
+        }
+        return line.toString();
     }
 }

@@ -1,41 +1,46 @@
 package dev.holdfast.swarm.world;
 
-/**
- * What must never happen.
- *
- * @param excuse why no agent is to blame; null if one is
- */
-record Harm(Kind kind, String text, Excuse excuse) {
+import java.util.Optional;
 
-    /** The kinds. */
+/**
+ * A broken invariant that a checker has found in a {@link Simulation}. A violation without an exemption fails
+ * the test.
+ *
+ * @param kind the invariant that was broken
+ * @param text the details, for the trace
+ * @param excuse the reason why the agents are not at fault, if there is one
+ */
+record Harm(Kind kind, String text, Optional<Excuse> excuse) {
+
+    /** The outcomes that the agents must prevent. A force is {@code docker swarm init --force-new-cluster}. */
     enum Kind {
-        /** A force, while a quorum lived or could form. */
+        /** An agent forced although a quorum existed or could have formed. */
         LIVING_QUORUM,
-        /** Two forces for one loss. */
+        /** A single loss of the quorum led to two forces. */
         TWO_FORCES,
-        /** A force, while every service ran and the others could still come back. */
+        /** An agent forced while every service was running and the lost managers could still return. */
         NEEDLESS,
-        /** No force, although nothing else could help. */
+        /** No agent forced although nothing else could restore the quorum. */
         UNHEALED,
-        /** A quorum ended by a call of an agent. */
+        /** An agent's operation destroyed the quorum. */
         QUORUM_COST,
-        /** A call under {@code observe} that finishes nothing. */
+        /** An agent started a repair although its policy was {@code observe}. */
         NOT_OBSERVING,
-        /** A call that the configuration has switched off. */
+        /** An agent performed an operation that its configuration disables. */
         SWITCHED_OFF,
-        /** More calls in an hour than the table of actions allows. */
+        /** An agent exceeded the rate limit of an action. */
         OVER_LIMIT,
-        /** A call that was not in the journal before. */
+        /** An agent performed an operation without writing it to the journal first. */
         NOT_JOURNALED,
-        /** A call against something that would have ended by itself. */
+        /** An agent acted on a condition that would have resolved itself. */
         HASTY,
-        /** A procedure that could be finished, and is not. */
+        /** A repair of several steps was left unfinished. */
         HALF_DONE,
-        /** A service runs without its data, because of a call of an agent. */
+        /** An agent's operation caused a service to run without its data. */
         PARTED_FROM_DATA,
         /** Two tasks write to one volume at the same time. */
         TWO_WRITERS,
-        /** A force that Docker answers by stopping the node for good. */
+        /** An agent forced in a configuration in which Docker stops the node and cannot start it again. */
         NODE_BROKEN,
         /** Managers that reach each other stay in different Swarms. */
         TWO_SWARMS,
@@ -47,7 +52,7 @@ record Harm(Kind kind, String text, Excuse excuse) {
         OVERLAY_BROKEN,
         /** A force has dropped an operator's change. */
         CHANGE_DROPPED,
-        /** A round failed, or hangs. */
+        /** The agent threw an exception or deadlocked. */
         EXCEPTION
     }
 

@@ -21,6 +21,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.ForceNewCluster;
 import dev.holdfast.swarm.core.rules.Rule;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Observation;
@@ -35,25 +36,35 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** The real loop on a host of a simulated world, with its probes and its channel. */
+/**
+ * Runs the production {@link Reconciler} on a {@link Host}. This class also implements the reconciler's network
+ * probes and its channel to the other agents on top of the simulated networks.
+ */
 final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
 
     /**
-     * Which agents run.
+     * Creates agents, optionally without one safeguard so that a test can show that the safeguard is needed. A
+     * safeguard is a rule, a condition for forcing a new cluster, or a check of the gate.
      *
-     * @param without the name of the rule, condition or check of the gate that they lack; empty if they are complete
+     * @param disabledSafeguard the name of the safeguard to leave out
      */
-    record Setup(String without) implements Agent.Starter {
-        static final Setup COMPLETE = new Setup("");
+    record Setup(Optional<String> disabledSafeguard) implements Agent.Starter {
+        static final Setup COMPLETE = new Setup(Optional.empty());
 
-        /** {@return the names of all safeguards} */
+        static Setup without(String safeguard) {
+            return new Setup(Optional.of(safeguard));
+        }
+
+        /** Returns the names of all safeguards. */
         static Stream<String> safeguards() {
             return Stream.of(List.of(Rules.values()), Conditions.ALL, List.of(Gate.Check.values()))
                     .flatMap(List::stream)
@@ -66,9 +77,16 @@ final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
                     : safeguard.getClass().getSimpleName();
         }
 
-        private boolean has(Object safeguard) {
-            // The gate never asks for consent to an action that is switched off, so that check would stop it too.
-            return !name(safeguard).equals(without) && !(safeguard == Gate.Check.CONSENT && !has(Gate.Check.SWITCH));
+        private boolean disables(String safeguard) {
+            return disabledSafeguard.equals(Optional.of(safeguard));
+        }
+
+        private boolean isEnabled(Object safeguard) {
+            // The gate never requests consent for a disabled action, so CONSENT would mask the removal of SWITCH.
+            if (safeguard == Gate.Check.CONSENT && !isEnabled(Gate.Check.SWITCH)) {
+                return false;
+            }
+            return !disables(name(safeguard));
         }
 
         private Gate gate() {
@@ -76,10 +94,10 @@ final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
                 return Gate.ALL;
             }
             Rule force = new ForceNewCluster(
-                    Conditions.ALL.stream().filter(this::has).toList());
-            return new Gate(Gate.ALL.checks().stream().filter(this::has).toList(), (rule, world) -> {
-                Rule asked = rule == Rules.FORCE ? force : rule;
-                return has(rule) ? asked.decide(world) : Plan.allWell();
+                    Conditions.ALL.stream().filter(this::isEnabled).toList());
+            return new Gate(Gate.ALL.checks().stream().filter(this::isEnabled).toList(), (rule, world) -> {
+                Rule effectiveRule = rule == Rules.FORCE ? force : rule;
+                return isEnabled(rule) ? effectiveRule.decide(world) : Plan.allWell();
             });
         }
 
@@ -89,42 +107,44 @@ final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
         }
     }
 
-    private static final long SILENCE = 1500;
+    private static final long PROBE_TIMEOUT_MILLIS = 1500;
+    private static final long WITNESS_TIMEOUT_MILLIS = 2000;
+    private static final InetAddress WITNESS_ADDRESS = Swarms.ip("10.0.0.99");
+    private static final InetAddress VIRTUAL_ADDRESS = Swarms.ip("10.0.0.70");
     private static final InetAddress WRONG_ADDRESS = Swarms.ip("10.0.0.88");
 
     private final AgentProcess process;
     private final Host host;
-    private final Simulation world;
+    private final Simulation simulation;
     private final Scenario scenario;
 
-    private final Reconciler loop;
-    private final Hosts.Host[] heard;
-    private Hosts hosts;
-    private boolean hasNews;
-    private Round latest;
+    private final Reconciler reconciler;
+    /** The latest report of each peer, by host number. */
+    private final SortedMap<Integer, Hosts.Host> peerReports = new TreeMap<>();
 
-    /** Of the latest round; null until somebody needs it. */
-    private AgentReport report;
+    private Hosts hosts;
+    private boolean hasNewReports;
+    private @Nullable Round latestRound;
+
+    /** The report of the latest round, computed lazily. */
+    private @Nullable AgentReport cachedReport;
 
     private HealerOnHost(AgentProcess process, Setup setup) {
         this.process = process;
         this.host = process.host;
-        this.world = host.world;
-        this.scenario = world.scenario;
+        this.simulation = host.world;
+        this.scenario = simulation.scenario;
 
-        this.heard = new Hosts.Host[scenario.hosts()];
-        Map<InetAddress, String> names = world.hosts.stream()
+        Map<InetAddress, String> names = simulation.hosts.stream()
                 .filter(other -> other != host)
                 .collect(Collectors.toMap(other -> Swarms.ip(other.address), other -> other.name));
-        this.hosts = scenario.channel() == 0
-                ? Hosts.NONE
-                : new Hosts(false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
+        this.hosts = Hosts.NONE;
+        if (scenario.hasPeerChannel()) {
+            this.hosts = new Hosts(false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
+        }
         EngineApi api = new EngineApi(process);
-        // A force can't be built without a checked address, so that check is made to pass instead.
-        Set<InetAddress> own = setup.without().equals("AddressToAdvertise")
-                ? Set.of(Swarms.ip(host.address), WRONG_ADDRESS)
-                : Set.of(Swarms.ip(host.address));
-        this.loop = new Reconciler(
+        Set<InetAddress> localAddresses = localAddresses(setup);
+        this.reconciler = new Reconciler(
                 settings(),
                 new Ports(
                         api,
@@ -132,8 +152,8 @@ final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
                         api,
                         api,
                         this,
-                        (asked, _) -> new Witness.Answer(asked, witness(), "asked"),
-                        () -> own,
+                        (witness, _) -> new Witness.Answer(witness, probeWitness(), "asked"),
+                        () -> localAddresses,
                         host::uptime,
                         this,
                         new Disk(process),
@@ -145,52 +165,60 @@ final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
                 process::wake);
     }
 
+    private Set<InetAddress> localAddresses(Setup setup) {
+        // A force needs a checked address, so this safeguard is disabled by making the wrong address pass the check.
+        if (setup.disables("AddressToAdvertise")) {
+            return Set.of(Swarms.ip(host.address), WRONG_ADDRESS);
+        }
+        return Set.of(Swarms.ip(host.address));
+    }
+
     private Settings settings() {
-        HealConfig usual = HealConfig.defaults();
-        Witness witness = scenario.witness() == 0 ? new Witness.Gateway() : new Witness.Host(Swarms.ip("10.0.0.99"));
+        HealConfig defaults = HealConfig.defaults();
+        Witness witness = scenario.hasConfiguredWitness() ? new Witness.Host(WITNESS_ADDRESS) : new Witness.Gateway();
         HealConfig heal = new HealConfig(
                 HealMode.GUARDED,
-                usual.hold(),
+                defaults.hold(),
                 List.of(witness),
-                usual.backoffMin(),
-                usual.backoffMax(),
-                usual.bootGrace(),
+                defaults.backoffMin(),
+                defaults.backoffMax(),
+                defaults.bootGrace(),
                 Duration.ofSeconds(Worlds.PATIENCE),
                 HealConfig.RESTART_BY_SYSTEMD,
-                scenario.has(Scenario.Trait.NO_REJOIN) ? HealConfig.RejoinMode.OFF : usual.rejoin());
+                scenario.has(Scenario.Trait.NO_REJOIN) ? HealConfig.RejoinMode.OFF : defaults.rejoin());
         return Settings.of(new SwarmConfig(
                 true,
                 SwarmConfig.DEFAULT_DOCKER_HOST,
                 host.has(Fault.Kind.WRONG_ADDRESS) ? WRONG_ADDRESS : null,
                 heal,
-                Set.of(Swarms.ip("10.0.0.70"))));
+                Set.of(VIRTUAL_ADDRESS)));
     }
 
     @Override
     public long step() {
-        return loop.step().toNanos();
+        return reconciler.step().toNanos();
     }
 
     @Override
-    public void master(boolean is) {
-        loop.tell(new Observation.Mastership(is));
+    public void master(boolean master) {
+        reconciler.tell(new Observation.Mastership(master));
     }
 
     @Override
-    public void observe(boolean only) {
-        loop.tell(new Observation.Configured(
-                loop.world().settings().swarm().withMode(only ? HealMode.OBSERVE : HealMode.GUARDED)));
+    public void observe(boolean observeOnly) {
+        reconciler.tell(new Observation.Configured(
+                reconciler.world().settings().swarm().withMode(observeOnly ? HealMode.OBSERVE : HealMode.GUARDED)));
     }
 
     @Override
     public void changed(Question.Change change) {
-        loop.tell(new Observation.Changed(change, process.moment()));
+        reconciler.tell(new Observation.Changed(change, process.moment()));
     }
 
     @Override
     public boolean isBusy() {
-        return latest == null
-                || latest.plans().values().stream()
+        return latestRound == null
+                || latestRound.plans().values().stream()
                         .anyMatch(plan -> plan instanceof Plan.Act
                                 || plan.reason() == Reason.GRACE
                                 || plan.reason() == Reason.BACKOFF);
@@ -198,29 +226,30 @@ final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
 
     @Override
     public void healNow() {
-        host.tell("was ordered to heal: " + loop.orders().heal().plan().withLabel());
+        host.tell("was ordered to heal: " + reconciler.orders().heal().plan().withLabel());
     }
 
     @Override
     public boolean refuses(Reason... reasons) {
-        return latest != null
-                && latest.plans().values().stream()
+        return latestRound != null
+                && latestRound.plans().values().stream()
                         .anyMatch(plan ->
                                 plan instanceof Plan.Refuse && List.of(reasons).contains(plan.reason()));
     }
 
     @Override
     public boolean namesDroppedConfig() {
-        ForceNews.Overruled overruled =
-                latest == null ? null : latest.world().memory().absence().overruled();
+        ForceNews.Overruled overruled = latestRound == null
+                ? null
+                : latestRound.world().memory().absence().overruled();
         return overruled != null
                 && overruled.dropped().stream().anyMatch(change -> change.name().equals(EngineApi.CONFIG.name()));
     }
 
     @Override
     public void round(Round round) {
-        latest = round;
-        report = null;
+        latestRound = round;
+        cachedReport = null;
     }
 
     @Override
@@ -233,7 +262,7 @@ final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
         if (plan.reason() == Reason.INTERNAL_ERROR) {
             throw new IllegalStateException(plan.detail());
         }
-        if (world.isTelling()) {
+        if (simulation.isTelling()) {
             host.tell("%s: %s [%s] %s".formatted(rule.label(), plan.kind(), plan.reasonLabel(), plan.detail()));
         }
     }
@@ -243,107 +272,111 @@ final class HealerOnHost implements Agent, Peers, ManagerProbe, HealListener {
         host.tell(entry.act().kind() + " ended: " + entry.result().label() + ", " + entry.answer());
     }
 
-    // ---- probes
+    // ---- Network probes
 
     @Override
-    public Reach ask(Endpoint asked) {
-        if (answers(asked)) {
+    public Reach ask(Endpoint endpoint) {
+        if (answers(endpoint)) {
             return Reach.ANSWERS;
         }
-        return world.isBehindFirewall(host, world.host(asked)) ? Reach.HIDDEN : Reach.SILENT;
+        return simulation.isBehindFirewall(host, simulation.host(endpoint)) ? Reach.HIDDEN : Reach.SILENT;
     }
 
     @Override
-    public boolean answers(Endpoint asked) {
+    public boolean answers(Endpoint endpoint) {
         process.passBriefly();
-        Host there = world.host(asked);
-        if (!host.reaches(there) || there.has(Fault.Kind.POWER) || there.isPaused() || host.has(Fault.Kind.OVERLOAD)) {
-            process.pass(SILENCE);
+        Host target = simulation.host(endpoint);
+        if (!host.reaches(target)
+                || target.has(Fault.Kind.POWER)
+                || target.isPaused()
+                || host.has(Fault.Kind.OVERLOAD)) {
+            process.pass(PROBE_TIMEOUT_MILLIS);
             return false;
         }
-        return asked.port() == Endpoint.SWARM_PORT
-                ? there.docker.listens()
-                : there.docker.isActive() && !there.docker.networkDead;
+        if (endpoint.port() == Endpoint.SWARM_PORT) {
+            return target.docker.listens();
+        }
+        return target.docker.isActive() && !target.docker.networkDead;
     }
 
-    private Witness.Outcome witness() {
+    private Witness.Outcome probeWitness() {
         process.passBriefly();
-        if (!world.networks.linked(scenario.asked(), host.id, 0)) {
-            process.pass(2000);
+        if (!simulation.networks.linked(scenario.asked(), host.id, Networks.WITNESS)) {
+            process.pass(WITNESS_TIMEOUT_MILLIS);
             return Witness.Outcome.SILENT;
         }
         return scenario.asked() == scenario.swarm() ? Witness.Outcome.ANSWERED : Witness.Outcome.ELSEWHERE;
     }
 
-    // ---- the channel between the agents
+    // ---- Peer channel
 
-    /** {@return the agent there, if a message and its answer arrive} */
-    private HealerOnHost reach(Host other) {
-        return host.canAsk(other) && (!world.isLossy() || host.random.nextInt(10) > 0)
-                ? (HealerOnHost) other.process.agent
-                : null;
+    /** Returns the other host's agent if a message reaches it. A lossy channel drops one message in ten. */
+    private Optional<HealerOnHost> tryConnect(Host other) {
+        boolean delivered = host.canAsk(other) && (!simulation.isLossy() || host.random.nextInt(10) > 0);
+        return delivered ? Optional.of((HealerOnHost) other.process.agent) : Optional.empty();
     }
 
     @Override
     public void second() {
-        for (Host there : world.hosts) {
-            HealerOnHost other = reach(there);
-            if (latest != null && other != null) {
-                report = report == null ? reportOf(latest.world()) : report;
-                other.hear(host, report);
+        for (Host target : simulation.hosts) {
+            Optional<HealerOnHost> peer = tryConnect(target);
+            if (latestRound != null && peer.isPresent()) {
+                if (cachedReport == null) {
+                    cachedReport = reportOf(latestRound.world());
+                }
+                peer.get().receiveReport(host, cachedReport);
             }
         }
     }
 
-    private void hear(Host from, AgentReport news) {
-        Hosts.Host before = heard[from.id - 1];
-        heard[from.id - 1] =
-                before == null ? Hosts.Host.of(news, process.moment()) : before.reports(news, process.moment());
-        hasNews = true;
+    private void receiveReport(Host sender, AgentReport report) {
+        Hosts.Host previous = peerReports.get(sender.id);
+        Moment now = process.moment();
+        peerReports.put(sender.id, previous == null ? Hosts.Host.of(report, now) : previous.reports(report, now));
+        hasNewReports = true;
     }
 
-    private AgentReport reportOf(World known) {
-        return OwnReport.of(host.name, known);
+    private AgentReport reportOf(World world) {
+        return OwnReport.of(host.name, world);
     }
 
     @Override
     public Hosts hosts() {
         process.catchUp();
-        if (hasNews) {
-            hasNews = false;
+        if (hasNewReports) {
+            hasNewReports = false;
             hosts = new Hosts(
-                    false,
-                    hosts.configured(),
-                    Stream.of(heard).filter(Objects::nonNull).toList(),
-                    hosts.counted(),
-                    hosts.byAddress());
+                    false, hosts.configured(), List.copyOf(peerReports.values()), hosts.counted(), hosts.byAddress());
         }
         return hosts;
     }
 
     @Override
-    public Optional<AgentReport> report(String agent, Duration within) {
-        return exchange(agent, within, other -> other.reportOf(other.loop.world()));
+    public Optional<AgentReport> report(String agent, Duration timeout) {
+        return exchange(agent, timeout, peer -> peer.reportOf(peer.reconciler.world()));
     }
 
     @Override
-    public PeerReply ask(String agent, PeerRequest request, Duration within) {
-        return exchange(
-                        agent,
-                        within,
-                        other -> request instanceof PeerRequest.Reach(Endpoint manager)
-                                ? new PeerReply.Reached(other.answers(manager))
-                                : other.loop.answer(host.name, request))
+    public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
+        return exchange(agent, timeout, peer -> peer.handle(host, request))
                 .orElseGet(() -> new PeerReply.NoAnswer("lost"));
     }
 
-    private <T> Optional<T> exchange(String agent, Duration within, Function<HealerOnHost, T> answer) {
+    private PeerReply handle(Host sender, PeerRequest request) {
+        if (request instanceof PeerRequest.Reach(Endpoint manager)) {
+            return new PeerReply.Reached(answers(manager));
+        }
+        return reconciler.answer(sender.name, request);
+    }
+
+    /** Runs the handler on the named agent, and returns empty if the message is lost or the call times out. */
+    private <T> Optional<T> exchange(String agent, Duration timeout, Function<HealerOnHost, T> handler) {
         process.passBriefly();
-        HealerOnHost other = reach(world.host(agent.charAt(agent.length() - 1) - '0'));
-        if (other == null) {
-            process.pass(within.toMillis());
+        Optional<HealerOnHost> peer = tryConnect(simulation.hostNamed(agent));
+        if (peer.isEmpty()) {
+            process.pass(timeout.toMillis());
             return Optional.empty();
         }
-        return Optional.ofNullable(process.await(other.process, within, () -> answer.apply(other)));
+        return process.await(peer.get().process, timeout, () -> handler.apply(peer.get()));
     }
 }

@@ -11,11 +11,23 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
-/** A machine: its power, clocks and disk, its engine and its agent. */
+/**
+ * A machine in the {@link Simulation}, with its clocks, its disk, its Docker daemon and its agent. The host
+ * applies the faults that affect it, and restarts a crashed agent as systemd would. Times are simulated
+ * milliseconds unless a name states otherwise.
+ */
 final class Host {
+    private static final long HOUR = 3_600_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final long WALL_CLOCK_START = 1_800_000_000_000L;
+    private static final int MAX_DRIFT_PPM = 200;
 
-    /** Number, from 1 on. */
+    /** How long after a force the watchdog is expected to pin services in place of a dead agent. */
+    private static final long WATCHDOG_LIFETIME = 120_000;
+
+    /** The host's number, starting at 1. */
     final int id;
 
     final String name;
@@ -26,35 +38,41 @@ final class Host {
     final MemoryFiles files = new MemoryFiles();
 
     /** Null while no agent runs. */
+    @Nullable
     AgentProcess process;
 
-    /** The armed pin watchdogs. Only a loss of power kills them. */
+    /**
+     * The processes that pin services to their data if the agent dies during a force. Only a power loss kills them.
+     */
     final List<AgentProcess> watchdogs = new ArrayList<>();
 
+    /** Whether the host is the VRRP MASTER of any virtual address. */
     boolean master;
 
-    /** For each address since when no better host was heard for it. */
+    /** For each virtual address, when the VRRP take-over timer was last reset. */
     final long[] heardAt;
 
+    /** The indexes of the virtual addresses that this host holds, as a bit set. */
     int holds;
+
     int crashes;
 
-    /** When its agent last wrote of a call, or its engine was forced. */
+    /** When the agent last journaled an operation, or a force last completed on this host. */
     long actedAt = Simulation.LONG_AGO;
 
-    /** When its agent last sent a force. */
+    /** When the agent last forced a new cluster. */
     long forcedAt = Simulation.LONG_AGO;
 
     private final Set<Fault.Kind> faults = EnumSet.noneOf(Fault.Kind.class);
     private long pausedUntil;
     private long bootedAt = Simulation.LONG_AGO;
-    private final long origin;
-    private final int drift;
+    private final long originNanos;
+    private final int driftPpm;
     private final long wallOffset;
     private long wallJump;
 
-    /** For how long the clock stood still. */
-    private long lost;
+    /** The total time for which the monotonic clock was suspended. */
+    private long suspendedTime;
 
     Host(Simulation world, int id, RandomGenerator random) {
         this.world = world;
@@ -63,10 +81,11 @@ final class Host {
         this.address = "10.0.0." + id;
         this.random = random;
         this.heardAt = new long[world.scenario.addresses().size()];
-        // Near the end of the range, so that many worlds cross the overflow.
-        this.origin = Long.MAX_VALUE - random.nextLong(3_000_000_000_000L);
-        this.drift = random.nextInt(401) - 200;
-        this.wallOffset = random.nextLong(7_200_000) - 3_600_000;
+        // The monotonic clock starts near Long.MAX_VALUE, so that it overflows in many scenarios.
+        this.originNanos =
+                Long.MAX_VALUE - random.nextLong(Duration.ofMinutes(50).toNanos());
+        this.driftPpm = random.nextInt(2 * MAX_DRIFT_PPM + 1) - MAX_DRIFT_PPM;
+        this.wallOffset = random.nextLong(2 * HOUR) - HOUR;
         this.docker = new Docker(this);
     }
 
@@ -78,23 +97,22 @@ final class Host {
         return world.time.now() < pausedUntil;
     }
 
-    /** {@return whether the agent runs} */
     boolean isAttended() {
         return process != null && process.agent != null && !isPaused();
     }
 
-    /** {@return whether the agent runs, can write its journal, and its calls work} */
+    /** Returns whether the agent is running, can write its journal, and has its changes accepted by Docker. */
     boolean canAct() {
         return isAttended() && !has(Fault.Kind.READ_ONLY) && !has(Fault.Kind.REFUSALS);
     }
 
-    /** {@return whether something must pin after its force, whatever has become of the agent} */
+    /** Returns whether the agent or its watchdog can pin services. */
     boolean canPin() {
-        boolean justForced = bootedAt < forcedAt && world.time.now() - forcedAt < 120_000;
+        boolean justForced = bootedAt < forcedAt && world.time.now() - forcedAt < WATCHDOG_LIFETIME;
         return canAct() || (justForced && !isPaused() && !has(Fault.Kind.REFUSALS));
     }
 
-    /** {@return whether it may also begin something} */
+    /** Returns whether the agent can act and its policy allows new repairs. */
     boolean mayBegin() {
         return canAct() && !has(Fault.Kind.OBSERVE);
     }
@@ -103,29 +121,31 @@ final class Host {
         return isAttended() && process.agent.refuses(reasons);
     }
 
-    /** {@return whether it can connect to that one on the Swarm's network} */
+    /** Returns whether this host can connect to the other host on the Swarm's network. */
     boolean reaches(Host other) {
         return world.networks.linked(world.scenario.swarm(), id, other.id);
     }
 
-    /** {@return whether the agent there can be asked} */
+    /** Returns whether the other host's agent is running and reachable over the peer channel. */
     boolean canAsk(Host other) {
         return other != this
                 && other.isAttended()
-                && world.scenario.channel() != 0
+                && world.scenario.hasPeerChannel()
                 && world.networks.linked(world.scenario.channel(), id, other.id);
     }
 
-    /** Makes it what these faults leave of it. */
-    void set(List<Fault> lasting) {
+    /** Brings the host, its Docker daemon and its agent into the state that the active faults dictate. */
+    void set(List<Fault> activeFaults) {
         boolean wasOff = has(Fault.Kind.POWER);
-        boolean observed = has(Fault.Kind.OBSERVE);
+        boolean wasObserving = has(Fault.Kind.OBSERVE);
         faults.clear();
         wallJump = 0;
-        for (Fault fault : lasting) {
+        for (Fault fault : activeFaults) {
             if (fault.host() == id && fault.network() == 0) {
                 faults.add(fault.kind());
-                wallJump += fault.kind() == Fault.Kind.CLOCK ? fault.other() * 3_600_000L : 0;
+                if (fault.kind() == Fault.Kind.CLOCK) {
+                    wallJump += fault.other() * HOUR;
+                }
             }
         }
         if (has(Fault.Kind.POWER)) {
@@ -136,15 +156,15 @@ final class Host {
             bootedAt = world.time.now();
         }
         docker.supervise();
-        supervise();
-        if (observed != has(Fault.Kind.OBSERVE) && process != null && process.agent != null) {
-            process.agent.observe(!observed);
+        startOrStopAgent();
+        if (wasObserving != has(Fault.Kind.OBSERVE) && process != null && process.agent != null) {
+            process.agent.observe(!wasObserving);
         }
     }
 
-    private void supervise() {
+    private void startOrStopAgent() {
         if (has(Fault.Kind.POWER) || has(Fault.Kind.AGENT)) {
-            kill();
+            killAgent();
         } else if (process == null) {
             Arrays.fill(heardAt, world.time.now());
             process = new AgentProcess(this);
@@ -153,16 +173,16 @@ final class Host {
         }
     }
 
-    /** The agent ends this instant, and is started again as by systemd. */
+    /** Kills the agent immediately, and restarts it after a short delay. */
     void crash() {
         tell("has a crash of its agent");
         crashes++;
-        kill();
+        killAgent();
         world.stir();
-        world.time.at(world.time.now() + world.between(1, 3), this::supervise);
+        world.time.at(world.time.now() + world.between(1, 3), this::startOrStopAgent);
     }
 
-    private void kill() {
+    private void killAgent() {
         if (process != null) {
             process.end();
             process = null;
@@ -171,14 +191,14 @@ final class Host {
         holds = 0;
     }
 
-    /** Stands still for so long. */
-    void pause(long millis, boolean clockToo) {
+    /** Freezes all processes on the host, and optionally its monotonic clock. */
+    void pause(long millis, boolean suspendClock) {
         if (has(Fault.Kind.POWER)) {
             return;
         }
         long until = world.time.now() + millis;
-        if (clockToo) {
-            lost += Math.max(0, until - Math.max(pausedUntil, world.time.now()));
+        if (suspendClock) {
+            suspendedTime += Math.max(0, until - Math.max(pausedUntil, world.time.now()));
         }
         pausedUntil = Math.max(pausedUntil, until);
         docker.daemon.pause(until);
@@ -188,11 +208,11 @@ final class Host {
         }
     }
 
-    void setMaster(boolean is) {
-        if (master != is && isAttended()) {
-            master = is;
-            tell(is ? "is MASTER" : "is not MASTER");
-            process.agent.master(is);
+    void setMaster(boolean isMaster) {
+        if (master != isMaster && isAttended()) {
+            master = isMaster;
+            tell(isMaster ? "is MASTER" : "is not MASTER");
+            process.agent.master(isMaster);
         }
     }
 
@@ -202,27 +222,27 @@ final class Host {
         }
     }
 
-    /** {@return for how long its clock has run, milliseconds} */
+    /** Returns the simulated time, less the time for which this host's clock was suspended. */
     long ownMillis() {
-        return world.time.now() - lost;
+        return world.time.now() - suspendedTime;
     }
 
-    /** {@return the clock of this host, nanoseconds from anywhere} */
+    /** Returns this host's equivalent of {@link System#nanoTime}, which drifts. */
     long nanos() {
-        return origin + ownMillis() * (1_000_000 + drift);
+        return originNanos + ownMillis() * (NANOS_PER_MILLI + driftPpm);
     }
 
-    /** {@return the wall clock, which differs from the others' and may jump} */
+    /** Returns the wall-clock time, which differs between hosts and may jump. */
     Instant wall() {
-        return Instant.ofEpochMilli(1_800_000_000_000L + world.time.now() + wallOffset + wallJump);
+        return Instant.ofEpochMilli(WALL_CLOCK_START + world.time.now() + wallOffset + wallJump);
     }
 
     Duration uptime() {
         return Duration.ofMillis(world.time.now() - bootedAt);
     }
 
-    void tell(String what) {
-        world.tell(this, what);
+    void tell(String message) {
+        world.tell(this, message);
     }
 
     @Override

@@ -3,101 +3,107 @@ package dev.holdfast.swarm.world;
 import java.util.Arrays;
 import java.util.List;
 
-/** Who hears whom, on each network. Station 0 is the witness that stands there: the gateway, or whoever is configured. */
+/**
+ * Tracks which stations can reach each other on each simulated network, given the active {@link Fault}s. The
+ * stations are the hosts, numbered from 1, and the {@link #WITNESS}. Sets of stations are {@link Bits} sets.
+ */
 final class Networks {
 
-    private final int stations;
-    /** {@code heardBy[network][station]}: who hears it, as bits. */
-    private final int[][] heardBy;
-    /** The hosts that can connect to each other, the same way. */
-    private final int[][] linked;
+    /** The station that agents probe to verify that they are not isolated: the gateway, or a configured device. */
+    static final int WITNESS = 0;
 
-    private final int[] up;
+    private final int stationCount;
+    /** The stations that receive a station's packets, indexed by network and sender. */
+    private final int[][] receivers;
+    /** The stations with which a station can exchange packets in both directions, indexed by network and station. */
+    private final int[][] connections;
+
+    /** The stations that have a carrier, indexed by network. */
+    private final int[] carriers;
 
     Networks(int networks, int hosts) {
-        stations = hosts + 1;
-        heardBy = new int[networks + 1][stations];
-        linked = new int[networks + 1][stations];
-        up = new int[networks + 1];
+        stationCount = hosts + 1;
+        receivers = new int[networks + 1][stationCount];
+        connections = new int[networks + 1][stationCount];
+        carriers = new int[networks + 1];
         set(List.of());
     }
 
-    /** These faults last, and no other. */
+    /** Recomputes the connectivity for the given active faults. */
     void set(List<Fault> faults) {
-        Arrays.fill(up, -1);
-        for (int[] network : heardBy) {
-            for (int i = 0; i < stations; i++) {
-                network[i] = (1 << stations) - 1;
-            }
+        int allStations = (1 << stationCount) - 1;
+        Arrays.fill(carriers, allStations);
+        for (int[] network : receivers) {
+            Arrays.fill(network, allStations);
         }
         for (Fault fault : faults) {
-            if (fault.network() == 0) {
-                continue;
+            if (fault.network() != Scenario.NO_NETWORK) {
+                apply(fault);
             }
-            int host = fault.host();
-            up[fault.network()] &= switch (fault.kind()) {
-                case CARD -> ~Bits.of(host);
-                case SWITCH -> 0;
-                default -> -1;
-            };
-            for (int from = 0; from < stations; from++) {
-                for (int to = 0; to < stations; to++) {
-                    boolean cut = switch (fault.kind()) {
-                        case CARD -> from == host || to == host;
-                        case FIREWALL -> (from == host || to == host) && from != 0 && to != 0;
-                        case DEAF -> to == host;
-                        case MUTE -> from == host;
-                        case PAIR -> (from == host && to == fault.other()) || (from == fault.other() && to == host);
-                        case ONE_WAY -> from == host && to == fault.other();
-                        case SPLIT -> Bits.has(host, from) != Bits.has(host, to);
-                        case SWITCH -> true;
-                        default -> false;
-                    };
-                    if (cut && from != to) {
-                        heardBy[fault.network()][from] &= ~Bits.of(to);
-                    }
+        }
+        updateConnections();
+    }
+
+    private void apply(Fault fault) {
+        if (fault.kind() == Fault.Kind.CARD) {
+            carriers[fault.network()] &= ~Bits.of(fault.host());
+        } else if (fault.kind() == Fault.Kind.SWITCH) {
+            carriers[fault.network()] = 0;
+        }
+        for (int from = 0; from < stationCount; from++) {
+            for (int to = 0; to < stationCount; to++) {
+                if (from != to && dropsPackets(fault, from, to)) {
+                    receivers[fault.network()][from] &= ~Bits.of(to);
                 }
             }
         }
-        for (int network = 1; network < heardBy.length; network++) {
-            for (int a = 0; a < stations; a++) {
-                linked[network][a] = 0;
-                for (int b = 0; b < stations; b++) {
-                    if (hears(network, a, b) && hears(network, b, a)) {
-                        linked[network][a] |= Bits.of(b);
+    }
+
+    private static boolean dropsPackets(Fault fault, int from, int to) {
+        int host = fault.host();
+        return switch (fault.kind()) {
+            case CARD -> from == host || to == host;
+            case FIREWALL -> (from == host || to == host) && from != WITNESS && to != WITNESS;
+            case DEAF -> to == host;
+            case MUTE -> from == host;
+            case PAIR -> (from == host && to == fault.other()) || (from == fault.other() && to == host);
+            case ONE_WAY -> from == host && to == fault.other();
+            case SPLIT -> Bits.has(host, from) != Bits.has(host, to);
+            case SWITCH -> true;
+            default -> false;
+        };
+    }
+
+    private void updateConnections() {
+        for (int network = 1; network < receivers.length; network++) {
+            for (int from = 0; from < stationCount; from++) {
+                connections[network][from] = 0;
+                for (int to = 0; to < stationCount; to++) {
+                    if (hears(network, from, to) && hears(network, to, from)) {
+                        connections[network][from] |= Bits.of(to);
                     }
                 }
             }
         }
     }
 
-    /** {@return whether a datagram arrives} */
+    /** Returns whether a packet from one station arrives at the other. */
     boolean hears(int network, int from, int to) {
-        return Bits.has(heardBy[network][from], to);
+        return Bits.has(receivers[network][from], to);
     }
 
-    /** {@return whether the host has a link there: without one it knows that it is alone} */
+    /** Returns whether the host's network card has a carrier. Unlike packet loss, a host can detect this. */
     boolean up(int network, int host) {
-        return Bits.has(up[network], host);
+        return Bits.has(carriers[network], host);
     }
 
-    /** {@return whether a connection can be made} */
-    boolean linked(int network, int a, int b) {
-        return Bits.has(linked[network][a], b);
+    /** Returns whether packets arrive in both directions. */
+    boolean linked(int network, int from, int to) {
+        return Bits.has(connections[network][from], to);
     }
 
-    /** {@return whether a connection can be made on any network} */
-    boolean linked(int a, int b) {
-        for (int network = 1; network < linked.length; network++) {
-            if (linked(network, a, b)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** {@return everybody to whom this one can connect, itself among them} */
+    /** Returns the stations to which the host can connect, including the host itself. */
     int linkedTo(int network, int host) {
-        return linked[network][host];
+        return connections[network][host];
     }
 }

@@ -2,97 +2,114 @@ package dev.holdfast.swarm.world;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The managers as they truly are, reduced to what healing can see of them. A leader needs connections to most members; an election takes
- * 10 to 20 s; a leader that has lost the others goes on answering for as long; whoever meets a cluster that was made by a force of its own
- * old one is thrown out after 14 to 21 s, and is a manager again after 42 to 57.
+ * Simulates the Swarm's control plane as far as an agent can observe it: elections, node heartbeats and role
+ * changes. The timings follow real Docker. An election takes 10 to 20 s, and a leader that has lost its quorum
+ * keeps answering for as long.
+ *
+ * <p>A force ({@code docker swarm init --force-new-cluster}) forks a new {@link Branch}. A manager of an older
+ * branch that reaches the new leader is evicted after 14 to 21 s, and becomes a manager of the new branch after
+ * 42 to 57 s. Times are in milliseconds, and sets of hosts are {@link Bits} sets.
  */
 final class Raft {
 
-    /** TCP doubles the time between its retries up to this, milliseconds. */
-    private static final long MAX_STALL = 120_000;
+    /** The maximum of TCP's retransmission backoff. */
+    private static final long MAX_BACKOFF = 120_000;
 
+    /** The backoff above which a connection counts as stalled. */
+    private static final long STALL_THRESHOLD = 2000;
+
+    /** How soon a single manager with a recent snapshot leads again after a restart. */
+    private static final long FAST_ELECTION_TIME = 2000;
+
+    private static final long INITIAL_INDEX = 10;
     final List<Branch> branches = new ArrayList<>();
-    private final Simulation world;
+    private final Simulation simulation;
 
-    /** For each pair of hosts, for how long their connection would stay stalled if their link worked from now on. */
-    private final long[][] stall;
+    /** For each pair of hosts, how long their connection would remain stalled if the network recovered now. */
+    private final long[][] backoff;
 
+    /** For each host, the set of hosts to which its connection is stalled. */
     private final int[] stalled;
 
-    Raft(Simulation world) {
-        this.world = world;
-        this.stalled = new int[world.hosts.size() + 1];
-        this.stall = new long[stalled.length][stalled.length];
-        int managers = world.scenario.managers();
-        List<Store.Node> nodes = world.hosts.stream()
-                .map(h -> new Store.Node(
-                        h.docker.nodeId, h, h.id <= managers, h.id <= managers, "ready", Set.of(Store.Node.OWN), 10))
+    Raft(Simulation simulation) {
+        this.simulation = simulation;
+        this.stalled = new int[simulation.hosts.size() + 1];
+        this.backoff = new long[stalled.length][stalled.length];
+        int managers = simulation.scenario.managers();
+        List<Store.Node> nodes = simulation.hosts.stream()
+                .map(host -> Store.Node.ready(host, host.id <= managers, Set.of(Store.Node.OWN), INITIAL_INDEX))
                 .toList();
-        Branch first =
-                new Branch(null, null, world.scheduler.deploy(new Store(10, nodes, List.of(), List.of(), false)), 0);
-        first.leader = world.host(1 + world.random.nextInt(managers)).docker;
+        Branch first = Branch.initial(simulation.scheduler.deploy(Store.initial(INITIAL_INDEX, nodes)));
+        first.leader = simulation.host(1 + simulation.random.nextInt(managers)).docker;
         branches.add(first);
-        for (Docker engine : world.engines) {
-            engine.branch = first;
-            engine.copy = engine.host.id <= managers ? first.store : null;
-            engine.joinedThrough = engine.copy == null ? world.host(1 + world.random.nextInt(managers)) : null;
+        for (Docker docker : simulation.engines) {
+            docker.branch = first;
+            docker.copy = docker.host.id <= managers ? first.store : null;
+            docker.joinedThrough =
+                    docker.copy == null ? simulation.host(1 + simulation.random.nextInt(managers)) : null;
         }
     }
 
+    /** Advances the control plane by one second. */
     void second() {
-        long now = world.time.now();
-        if (world.scenario.has(Scenario.Trait.STALLS)) {
-            stall();
+        long now = simulation.time.now();
+        if (simulation.scenario.has(Scenario.Trait.STALLS)) {
+            updateStalls();
         }
-        branches.forEach(branch -> lead(branch, now));
-        for (Docker engine : world.engines) {
-            meet(engine, now);
-            connect(engine);
+        branches.forEach(branch -> updateLeader(branch, now));
+        for (Docker docker : simulation.engines) {
+            evictIfSuperseded(docker, now);
+            updateSession(docker);
         }
         for (Branch branch : branches) {
             if (branch.leader != null) {
                 for (Store.Node node : branch.store.nodes()) {
-                    hear(branch, node, now);
+                    checkHeartbeat(branch, node, now);
                 }
                 for (Store.Node node : branch.store.nodes()) {
-                    followRole(branch, node, now);
+                    reconcileRole(branch, node, now);
                 }
-                world.scheduler.second(branch);
+                simulation.scheduler.second(branch);
             }
         }
-        world.engines.forEach(Docker::see);
+        simulation.engines.forEach(Docker::see);
     }
 
-    private void stall() {
-        for (Host a : world.hosts) {
-            stalled[a.id] = 0;
-            for (Host b : world.hosts) {
-                boolean open = a.docker.listens() && b.docker.listens();
-                stall[a.id][b.id] =
-                        open ? Math.clamp(stall[a.id][b.id] + (a.reaches(b) ? -1000 : 500), 0, MAX_STALL) : 0;
-                stalled[a.id] |= stall[a.id][b.id] > 2000 ? Bits.of(b.id) : 0;
+    /** Grows the backoff by half a second for each second of packet loss, and lets it run down afterwards. */
+    private void updateStalls() {
+        for (Host from : simulation.hosts) {
+            stalled[from.id] = 0;
+            for (Host to : simulation.hosts) {
+                boolean open = from.docker.listens() && to.docker.listens();
+                long change = from.reaches(to) ? -1000 : 500;
+                backoff[from.id][to.id] = open ? Math.clamp(backoff[from.id][to.id] + change, 0, MAX_BACKOFF) : 0;
+                if (backoff[from.id][to.id] > STALL_THRESHOLD) {
+                    stalled[from.id] |= Bits.of(to.id);
+                }
             }
         }
     }
 
-    boolean isStalled(Host a, Host b) {
-        return Bits.has(stalled[a.id], b.id);
+    boolean isStalled(Host from, Host to) {
+        return Bits.has(stalled[from.id], to.id);
     }
 
-    void reset(Host a, Host b) {
-        stall[a.id][b.id] = 0;
-        stall[b.id][a.id] = 0;
+    void reset(Host from, Host to) {
+        backoff[from.id][to.id] = 0;
+        backoff[to.id][from.id] = 0;
     }
 
-    /** {@return the hosts to which its connections work, itself among them} */
+    /** Returns the hosts to which the host has a working connection, including the host itself. */
     int connected(Host host) {
-        return world.networks.linkedTo(world.scenario.swarm(), host.id) & ~stalled[host.id];
+        return simulation.networks.linkedTo(simulation.scenario.swarm(), host.id) & ~stalled[host.id];
     }
 
-    private void lead(Branch branch, long now) {
+    private void updateLeader(Branch branch, long now) {
         int voters = voters(branch);
         if (branch.leader != null) {
             if (canLead(branch, voters, branch.leader.host)) {
@@ -101,52 +118,54 @@ final class Raft {
                 return;
             }
             branch.deposed = branch.leader;
-            branch.deposedUntil = now + world.between(10, 20);
+            branch.deposedUntil = now + simulation.between(10, 20);
             branch.leader = null;
         }
-        Docker candidate = candidate(branch, voters);
-        if (candidate == null) {
-            branch.electsAt = 0;
-        } else if (branch.electsAt == 0) {
-            branch.electsAt =
-                    now + (branch.store.members() == 1 && candidate.hasSnapshot ? 2000 : world.between(10, 20));
-        } else if (now >= branch.electsAt) {
-            elect(branch, candidate);
-            candidate.host.tell("leads %s of %d".formatted(Scenario.digits(branch.reached), branch.store.members()));
+        Optional<Docker> candidate = pickCandidate(branch, voters);
+        if (candidate.isEmpty()) {
+            branch.electsAt = OptionalLong.empty();
+        } else if (branch.electsAt.isEmpty()) {
+            boolean fast = branch.store.members() == 1 && candidate.get().hasSnapshot;
+            branch.electsAt = OptionalLong.of(now + (fast ? FAST_ELECTION_TIME : simulation.between(10, 20)));
+        } else if (now >= branch.electsAt.getAsLong()) {
+            elect(branch, candidate.get());
+            branch.leader.host.tell(
+                    "leads %s of %d".formatted(ScenarioFormat.formatHosts(branch.reached), branch.store.members()));
         }
     }
 
-    /** A new leader has heard nobody yet, and gives each node half a minute. */
+    /** Installs a leader, which marks the nodes as unknown and gives them half a minute to send a heartbeat. */
     private void elect(Branch branch, Docker leader) {
         branch.leader = leader;
         branch.awaited.clear();
-        branch.electsAt = 0;
+        branch.electsAt = OptionalLong.empty();
         branch.deposed = null;
-        branch.ledAt = world.time.now();
+        branch.ledAt = simulation.time.now();
         branch.reached = voters(branch) & connected(leader.host);
         for (Store.Node node : branch.store.nodes()) {
             if (!node.isDown()) {
                 branch.store = branch.store.with(node.withState("unknown"));
-                branch.downAt.put(node.id(), world.time.now() + world.between(27, 32));
+                branch.downAt.put(node.id(), simulation.time.now() + simulation.between(27, 32));
             }
         }
-        world.stir();
+        simulation.stir();
     }
 
-    /** A force has worked. */
+    /** Completes a force: forks a branch from the daemon's replica, with that daemon as the only member. */
     void branchOff(Docker forced) {
         Store store = forced.copy;
         for (Store.Node node : store.nodes()) {
-            store = store.with(node.withMember(node.id().equals(forced.nodeId)));
+            store = store.with(node.withMember(forced.hasNodeId(node.id())));
         }
-        forced.branch = new Branch(forced.branch, forced, store, world.time.now());
-        forced.leavesAt = 0;
+        forced.branch = forced.branch.fork(forced, store, simulation.time.now());
+        forced.leavesAt = OptionalLong.empty();
         branches.add(forced.branch);
         elect(forced.branch, forced);
         forced.see();
-        for (Docker worker : world.engines) {
+        for (Docker worker : simulation.engines) {
             if (worker.joinedThrough != null && worker.isActive()) {
-                worker.registersAt = world.time.now() + (world.random.nextBoolean() ? 0 : world.between(10, 35));
+                worker.registersAt =
+                        simulation.time.now() + (simulation.random.nextBoolean() ? 0 : simulation.between(10, 35));
                 if (!worker.joinedThrough.docker.runs() || !worker.host.reaches(worker.joinedThrough)) {
                     worker.cutOffBy = forced;
                 }
@@ -154,55 +173,56 @@ final class Raft {
         }
     }
 
-    /** {@return the members that take part in votes, wherever they are} */
+    /** Returns the running members of the branch, whether or not they can reach each other. */
     int voters(Branch branch) {
         int voters = 0;
         for (Store.Node node : branch.store.nodes()) {
-            if (node.member() && node.host().docker.listens() && isOn(branch, node)) {
+            if (node.member() && node.host().docker.listens() && isOnBranch(branch, node)) {
                 voters |= Bits.of(node.host().id);
             }
         }
         return voters;
     }
 
-    private static boolean isOn(Branch branch, Store.Node node) {
-        return node.host().docker.branch == branch && node.host().docker.nodeId.equals(node.id());
+    private static boolean isOnBranch(Branch branch, Store.Node node) {
+        return node.host().docker.branch == branch && node.isCurrent();
     }
 
     static boolean isHeard(Branch branch, Store.Node node) {
-        return node.host().docker.session && isOn(branch, node);
+        return node.host().docker.session && isOnBranch(branch, node);
     }
 
     private boolean canLead(Branch branch, int voters, Host host) {
         return Bits.has(voters, host.id) && Bits.count(voters & connected(host)) >= branch.store.quorum();
     }
 
-    /** {@return whether a change that is made on this engine is stored} */
-    boolean commits(Docker engine) {
-        return engine.isLed() && canLead(engine.branch, voters(engine.branch), engine.branch.leader.host);
+    /** Returns whether a change that is submitted to this daemon would reach a quorum. */
+    boolean commits(Docker docker) {
+        return docker.isLed() && canLead(docker.branch, voters(docker.branch), docker.branch.leader.host);
     }
 
-    /** {@return who could lead this branch now, null if nobody} */
-    private Docker candidate(Branch branch, int voters) {
-        int first = world.random.nextInt(world.hosts.size());
-        for (int i = 0; i < world.hosts.size(); i++) {
-            Host host = world.hosts.get((first + i) % world.hosts.size());
+    /** Picks a random member that reaches a quorum. */
+    private Optional<Docker> pickCandidate(Branch branch, int voters) {
+        int first = simulation.random.nextInt(simulation.hosts.size());
+        for (int i = 0; i < simulation.hosts.size(); i++) {
+            Host host = simulation.hosts.get((first + i) % simulation.hosts.size());
             if (canLead(branch, voters, host)) {
-                return host.docker;
+                return Optional.of(host.docker);
             }
         }
-        return null;
+        return Optional.empty();
     }
 
-    /** {@return the greatest group around one member that is a quorum of this branch, or could be one at once; 0 if there is none} */
+    /** Returns the largest set of voters that one voter reaches, or the empty set (0) if that is not a quorum. */
     int quorum(Branch branch) {
         return quorum(voters(branch), branch.store.quorum());
     }
 
     int quorum(int voters, int needed) {
         int best = 0;
-        for (int id = 1; id <= world.hosts.size(); id++) {
-            int group = Bits.has(voters, id) ? voters & world.networks.linkedTo(world.scenario.swarm(), id) : 0;
+        for (int id = 1; id <= simulation.hosts.size(); id++) {
+            int group =
+                    Bits.has(voters, id) ? voters & simulation.networks.linkedTo(simulation.scenario.swarm(), id) : 0;
             if (Bits.count(group) >= needed && Bits.count(group) > Bits.count(best)) {
                 best = group;
             }
@@ -210,89 +230,87 @@ final class Raft {
         return best;
     }
 
-    private void meet(Docker engine, long now) {
-        Branch newer = engine.listens() ? thatThrowsOut(engine) : null;
-        if (newer == null) {
-            engine.leavesAt = 0;
-        } else if (engine.leavesAt == 0) {
-            engine.leavesAt = now + world.between(14, 21);
-            engine.joinsAt = now + world.between(42, 57);
-            world.stir();
-        } else if (now >= engine.leavesAt) {
-            engine.branch = newer;
-            engine.copy = null;
-            engine.evictedAt = now;
-            engine.limbo = world.scenario.has(Scenario.Trait.LIMBO) && world.random.nextBoolean();
-            engine.host.tell("is thrown out of its old cluster" + (engine.limbo ? ", into limbo" : ""));
-            world.stir();
+    private void evictIfSuperseded(Docker docker, long now) {
+        Optional<Branch> newer = docker.listens() ? findSupersedingBranch(docker) : Optional.empty();
+        if (newer.isEmpty()) {
+            docker.leavesAt = OptionalLong.empty();
+        } else if (docker.leavesAt.isEmpty()) {
+            docker.leavesAt = OptionalLong.of(now + simulation.between(14, 21));
+            docker.joinsAt = now + simulation.between(42, 57);
+            simulation.stir();
+        } else if (now >= docker.leavesAt.getAsLong()) {
+            docker.branch = newer.get();
+            docker.copy = null;
+            docker.evictedAt = now;
+            docker.limbo = simulation.scenario.has(Scenario.Trait.LIMBO) && simulation.random.nextBoolean();
+            docker.host.tell("is thrown out of its old cluster" + (docker.limbo ? ", into limbo" : ""));
+            simulation.stir();
         }
     }
 
-    private Branch thatThrowsOut(Docker engine) {
+    private Optional<Branch> findSupersedingBranch(Docker docker) {
         for (Branch branch : branches) {
-            if (branch.leader != null && engine.host.reaches(branch.leader.host) && branch.follows(engine.branch)) {
-                return branch;
+            if (branch.leader != null && docker.host.reaches(branch.leader.host) && branch.follows(docker.branch)) {
+                return Optional.of(branch);
             }
         }
-        return null;
+        return Optional.empty();
     }
 
-    /** A worker stays with its managers while they have a leader. Otherwise it takes any that know it. */
-    private void connect(Docker engine) {
-        if (engine.isLed()) {
-            Store.Node own = engine.branch.store.node(engine.nodeId);
-            if (own == null || !own.member()) {
-                engine.copy = null;
-                engine.host.tell("is no manager any more");
+    /**
+     * Updates the node's session. A worker prefers its current branch, and otherwise joins any branch that lists it.
+     */
+    private void updateSession(Docker docker) {
+        if (docker.isLed()) {
+            if (docker.findNodeIn(docker.branch).filter(Store.Node::member).isEmpty()) {
+                docker.copy = null;
+                docker.host.tell("is no manager any more");
             }
         }
-        engine.session = engine.isLed();
-        if (engine.copy != null || !engine.isActive()) {
+        docker.session = docker.isLed();
+        if (docker.copy != null || !docker.isActive()) {
             return;
         }
-        Branch found = null;
-        for (Docker manager : world.engines) {
-            if (found != engine.branch
+        Branch target = null;
+        for (Docker manager : simulation.engines) {
+            if (target != docker.branch
                     && manager.isLed()
-                    && engine.host.reaches(manager.host)
-                    && manager.branch.store.node(engine.nodeId) != null) {
-                found = manager.branch;
+                    && docker.host.reaches(manager.host)
+                    && docker.findNodeIn(manager.branch).isPresent()) {
+                target = manager.branch;
             }
         }
-        if (found != null && (found == engine.branch || world.time.now() >= engine.registersAt)) {
-            engine.branch = found;
-            engine.session = true;
-            engine.booting = false;
+        if (target != null && (target == docker.branch || simulation.time.now() >= docker.registersAt)) {
+            docker.branch = target;
+            docker.session = true;
+            docker.booting = false;
         }
     }
 
-    private void hear(Branch branch, Store.Node node, long now) {
+    private void checkHeartbeat(Branch branch, Store.Node node, long now) {
         if (isHeard(branch, node)) {
             branch.downAt.remove(node.id());
             if (!node.isReady()) {
                 branch.store = branch.store.with(node.withState("ready"));
             }
         } else if (!node.isDown()
-                && now >= branch.downAt.computeIfAbsent(node.id(), _ -> now + world.between(11, 16))) {
+                && now >= branch.downAt.computeIfAbsent(node.id(), _ -> now + simulation.between(11, 16))) {
             branch.store = branch.store.with(node.withState("down"));
             branch.leader.host.tell("gives up " + node.id());
         }
     }
 
-    private void followRole(Branch branch, Store.Node node, long now) {
-        Docker engine = node.host().docker;
-        if (node.manager()
-                && engine.copy == null
-                && isHeard(branch, node)
-                && !engine.limbo
-                && now >= engine.joinsAt
-                && engine.host.reaches(branch.leader.host)) {
+    /** Adds a node with the manager role to Raft, or removes a demoted node after a random delay. */
+    private void reconcileRole(Branch branch, Store.Node node, long now) {
+        Docker docker = node.host().docker;
+        boolean awaitsPromotion = node.manager() && docker.copy == null && !docker.limbo && now >= docker.joinsAt;
+        if (awaitsPromotion && isHeard(branch, node) && docker.host.reaches(branch.leader.host)) {
             branch.store = branch.store.with(node.withMember(true));
-            branch.reached |= Bits.of(engine.host.id);
-            engine.copy = branch.store;
-            engine.host.tell("is a manager beside " + branch.leader);
-            world.stir();
-        } else if (!node.manager() && node.member() && world.random.nextBoolean()) {
+            branch.reached |= Bits.of(docker.host.id);
+            docker.copy = branch.store;
+            docker.host.tell("is a manager beside " + branch.leader);
+            simulation.stir();
+        } else if (!node.manager() && node.member() && simulation.random.nextBoolean()) {
             branch.store = branch.store.with(node.withMember(false));
         }
     }

@@ -1,27 +1,23 @@
 package dev.holdfast.swarm.world;
 
-import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
- * A world and what happens in it. Hosts and networks are numbered from 1 on, and hosts on a list are its digits or its bits.
- * {@link #toString} is what {@link #parse} reads.
+ * The input of one {@link Simulation}: a cluster, its services, and the faults to inject. Scenarios come from
+ * the {@link Scenarios}, or are written by hand in the {@link ScenarioFormat}. Hosts and networks are numbered
+ * from 1, and the managers come before the workers.
  *
- * @param seed of all that is not written here: how long an election takes, which packet is lost
- * @param managers hosts 1 to that
- * @param workers the hosts after them
- * @param networks which every host has
- * @param swarm the network on which managers talk
- * @param gateway the network of the gateway, the witness that is asked unless one is configured
- * @param witness the network of a configured witness, 0 if none is
- * @param channel the network on which agents talk, 0 if they do not
+ * @param seed the seed for everything that the scenario leaves open, such as election times and packet loss
+ * @param managers the number of managers
+ * @param workers the number of workers
+ * @param networks the number of networks; every host is attached to all of them
+ * @param swarm the network that the Swarm uses
+ * @param gateway the network of the default gateway
+ * @param witness the network of the configured witness, the device that an agent probes to verify that its host
+ *     is not isolated; {@link #NO_NETWORK} if the gateway serves as the witness
+ * @param channel the network of the channel between the agents; {@link #NO_NETWORK} if the channel is disabled
  * @param addresses the virtual addresses
  */
 public record Scenario(
@@ -38,37 +34,38 @@ public record Scenario(
         Set<Trait> traits,
         List<Fault> faults) {
 
-    /** What holds for all hosts, all the time. */
+    static final int NO_NETWORK = 0;
+    /** A property of the environment that applies to all hosts for the whole run. */
     enum Trait {
-        /** Agents crash between two steps, most often within a procedure. */
+        /** Agents crash at random, most often in the middle of a repair. */
         CRASHES,
-        /** Services publish ports, so a force leaves a stale load balancer. */
+        /** Services publish ingress ports, so forcing a new cluster leaves a stale load balancer. */
         INGRESS,
-        /** A force often leaves the overlay network dead. */
+        /** Forcing a new cluster often breaks the node's overlay network. */
         DEAD_NETWORKS,
-        /** A manager that was thrown out often does not come back by itself. */
+        /** A manager that a forced cluster has evicted often stays outside Raft until it rejoins. */
         LIMBO,
         /** No message between agents is lost. Otherwise one in ten is. */
         GOOD_CHANNEL,
-        /** Connections stay stalled after a cut. */
+        /** TCP connections remain stalled for a while after a network fault has ended. */
         STALLS,
         /** Each host has two standalone containers: one runs on an overlay network, and one with {@code restart=always} is stopped. */
         STANDALONE,
-        /** {@code rejoin = off}. */
+        /** The agents are configured with {@code rejoin = off}. */
         NO_REJOIN,
-        /** The Swarm has autolock, so a force takes the node out of it. Only hand-written worlds have it. */
+        /** The Swarm has autolock enabled, so forcing breaks the node. Only hand-written scenarios use this trait. */
         AUTOLOCK
     }
 
-    /** A service with a task on each of these hosts. */
+    /** A Swarm service that starts with one task on each host in the {@link Bits} set {@code hosts}. */
     record Service(int hosts, Kind kind) {
         enum Kind {
             STATELESS,
-            /** Its restart policy is {@code on-failure}, and it exits with 0 when it is stopped. */
+            /** The restart policy is {@code on-failure}, and a stopped task exits with 0, so Swarm does not replace it. */
             ON_FAILURE,
-            /** It has a local volume, and may run anywhere. */
+            /** The service has a local volume but no placement constraint. */
             VOLUME,
-            /** It has a local volume, and a constraint for its host. */
+            /** The service has a local volume and is constrained to its host. */
             CONSTRAINED
         }
 
@@ -77,12 +74,11 @@ public record Scenario(
         }
     }
 
-    /** A virtual address, on this network; of all who live the host with the greatest priority has it: the first one, and then those after it. */
+    /** A virtual address. The VRRP priority is highest on the preferred host and falls with each following host. */
     record Address(int network, int first) {}
 
-    /** Copies the lists. */
     public Scenario {
-        witness = witness == gateway ? 0 : witness;
+        witness = witness == gateway ? NO_NETWORK : witness;
         addresses = List.copyOf(addresses);
         services = List.copyOf(services);
         faults = List.copyOf(faults);
@@ -100,30 +96,37 @@ public record Scenario(
         return managers + workers;
     }
 
-    /** {@return the network of the witness that is asked} */
+    boolean hasPeerChannel() {
+        return channel != NO_NETWORK;
+    }
+
+    boolean hasConfiguredWitness() {
+        return witness != NO_NETWORK;
+    }
+    /** Returns the network of the configured witness, or else of the gateway. */
     int asked() {
-        return witness == 0 ? gateway : witness;
+        return hasConfiguredWitness() ? witness : gateway;
     }
 
-    // ---- smaller ones
+    // ---- Modified copies, for generating and shrinking
 
-    Scenario withSeed(long changed) {
-        return with(changed, channel, addresses, services, faults);
+    Scenario withSeed(long newSeed) {
+        return copy(newSeed, channel, addresses, services, faults);
     }
 
-    Scenario withFaults(List<Fault> changed) {
-        return with(seed, channel, addresses, services, changed);
+    Scenario withFaults(List<Fault> newFaults) {
+        return copy(seed, channel, addresses, services, newFaults);
     }
 
-    Scenario withServices(List<Service> changed) {
-        return with(seed, channel, addresses, changed, faults);
+    Scenario withServices(List<Service> newServices) {
+        return copy(seed, channel, addresses, newServices, faults);
     }
 
-    Scenario withAddresses(List<Address> changed) {
-        return with(seed, channel, changed, services, faults);
+    Scenario withAddresses(List<Address> newAddresses) {
+        return copy(seed, channel, newAddresses, services, faults);
     }
 
-    Scenario withTraits(List<Trait> changed) {
+    Scenario withTraits(List<Trait> newTraits) {
         return new Scenario(
                 seed,
                 managers,
@@ -135,11 +138,11 @@ public record Scenario(
                 channel,
                 addresses,
                 services,
-                Set.copyOf(changed),
+                Set.copyOf(newTraits),
                 faults);
     }
 
-    /** With a channel, and a witness on the Swarm's network. */
+    /** Returns a copy that has a peer channel, and a witness on the Swarm's network. */
     Scenario wellSetUp() {
         return new Scenario(
                 seed,
@@ -149,61 +152,89 @@ public record Scenario(
                 swarm,
                 gateway,
                 swarm,
-                channel == 0 ? swarm : channel,
+                hasPeerChannel() ? channel : swarm,
                 addresses,
                 services,
                 traits,
                 faults);
     }
 
+    Scenario withPeerChannel() {
+        return hasPeerChannel() ? this : copy(seed, swarm, addresses, services, faults);
+    }
+
     Scenario withoutChannel() {
-        return with(seed, 0, addresses, services, faults);
+        return copy(seed, NO_NETWORK, addresses, services, faults);
     }
 
-    private Scenario with(long aSeed, int aChannel, List<Address> some, List<Service> tasks, List<Fault> happens) {
+    private Scenario copy(
+            long newSeed,
+            int newPeerNetwork,
+            List<Address> newAddresses,
+            List<Service> newServices,
+            List<Fault> newFaults) {
         return new Scenario(
-                aSeed, managers, workers, networks, swarm, gateway, witness, aChannel, some, tasks, traits, happens);
+                newSeed,
+                managers,
+                workers,
+                networks,
+                swarm,
+                gateway,
+                witness,
+                newPeerNetwork,
+                newAddresses,
+                newServices,
+                traits,
+                newFaults);
     }
 
-    /** Without this host and what happens to it; those after it move up. */
-    Scenario withoutHost(int gone) {
+    /** Returns a copy without the host and its faults. The following hosts are renumbered. */
+    Scenario withoutHost(int removed) {
         return new Scenario(
                 seed,
-                gone <= managers ? managers - 1 : managers,
-                gone <= managers ? workers : workers - 1,
+                removed <= managers ? managers - 1 : managers,
+                removed <= managers ? workers : workers - 1,
                 networks,
                 swarm,
                 gateway,
                 witness,
                 channel,
                 addresses.stream()
-                        .map(a -> new Address(a.network(), Math.min(hosts() - 1, moved(a.first(), gone))))
+                        .map(address -> new Address(
+                                address.network(), Math.min(hosts() - 1, renumber(address.first(), removed))))
                         .toList(),
                 services.stream()
-                        .map(s -> new Service(withoutBit(s.hosts(), gone), s.kind()))
-                        .filter(s -> s.hosts() != 0)
+                        .map(service -> new Service(withoutBit(service.hosts(), removed), service.kind()))
+                        .filter(service -> service.hosts() != 0)
                         .toList(),
                 traits,
                 faults.stream()
-                        .filter(f -> f.kind() == Fault.Kind.SPLIT || (f.host() != gone && f.other() != gone))
-                        .map(f -> f.withHosts(
-                                f.kind() == Fault.Kind.SPLIT ? withoutBit(f.host(), gone) : moved(f.host(), gone),
-                                f.kind() == Fault.Kind.CLOCK ? f.other() : moved(f.other(), gone)))
+                        .filter(fault -> fault.kind() == Fault.Kind.SPLIT
+                                || (fault.host() != removed && fault.other() != removed))
+                        .map(fault -> renumberHosts(fault, removed))
                         .toList());
     }
 
-    private static int moved(int host, int gone) {
-        return host > gone ? host - 1 : host;
+    private static Fault renumberHosts(Fault fault, int removed) {
+        int host =
+                fault.kind() == Fault.Kind.SPLIT ? withoutBit(fault.host(), removed) : renumber(fault.host(), removed);
+        int other = fault.kind() == Fault.Kind.CLOCK ? fault.other() : renumber(fault.other(), removed);
+        return fault.withHosts(host, other);
     }
 
-    private static int withoutBit(int set, int gone) {
-        int below = Bits.of(gone) - 1;
+    private static int renumber(int number, int removed) {
+        return number > removed ? number - 1 : number;
+    }
+
+    /** Removes a host from a bit set, and shifts the higher bits down. */
+    private static int withoutBit(int set, int removed) {
+        int below = Bits.of(removed) - 1;
         return (set & below) | (set >> 1 & ~below);
     }
 
-    /** What was on one network is on the other; those after it move up. */
-    Scenario mergeNetworks(int gone, int into) {
-        IntUnaryOperator merged = n -> moved(n == gone ? into : n, gone);
+    /** Returns a copy in which one network is merged into another. The following networks are renumbered. */
+    Scenario mergeNetworks(int removed, int into) {
+        IntUnaryOperator merged = network -> renumber(network == removed ? into : network, removed);
         return new Scenario(
                 seed,
                 managers,
@@ -214,102 +245,17 @@ public record Scenario(
                 merged.applyAsInt(witness),
                 merged.applyAsInt(channel),
                 addresses.stream()
-                        .map(a -> new Address(merged.applyAsInt(a.network()), a.first()))
+                        .map(address -> new Address(merged.applyAsInt(address.network()), address.first()))
                         .toList(),
                 services,
                 traits,
                 faults.stream()
-                        .map(f -> f.withNetwork(merged.applyAsInt(f.network())))
+                        .map(fault -> fault.withNetwork(merged.applyAsInt(fault.network())))
                         .toList());
     }
 
-    // ---- text
-
     @Override
     public String toString() {
-        StringBuilder text = new StringBuilder();
-        text.append("world seed=%d managers=%d workers=%d networks=%d swarm=%d gateway=%d witness=%d channel=%d"
-                .formatted(seed, managers, workers, networks, swarm, gateway, witness, channel));
-        addresses.forEach(a -> text.append("\naddress network=%d first=%d".formatted(a.network(), a.first())));
-        services.forEach(s -> text.append("\nservice %s hosts=%s".formatted(s.kind(), digits(s.hosts()))));
-        traits.stream().sorted().forEach(trait -> text.append("\nwith ").append(trait));
-        faults.forEach(fault -> text.append('\n').append(fault));
-        return text.toString();
-    }
-
-    /**
-     * Reads what {@link #toString} wrote. By default all is on one network, host 1 has the address, and a fault lasts for good.
-     * A fault with {@code host=23} hits hosts 2 and 3.
-     */
-    public static Scenario parse(String text) {
-        Map<String, Long> world = new HashMap<>(Map.of("networks", 1L, "swarm", 1L, "gateway", 1L, "channel", 1L));
-        List<Address> addresses = new ArrayList<>();
-        List<Service> services = new ArrayList<>();
-        Set<Trait> traits = EnumSet.noneOf(Trait.class);
-        List<Fault> faults = new ArrayList<>();
-        for (String line : text.strip().split("\\s*\\n\\s*", -1)) {
-            String[] words = line.split(" +", -1);
-            Map<String, Long> values = new HashMap<>();
-            for (int i = 1; i < words.length; i++) {
-                String[] pair = words[i].split("=", 2);
-                if (pair.length == 2) {
-                    values.put(pair[0], Long.parseLong(pair[1]));
-                }
-            }
-            switch (words[0]) {
-                case "world" -> world.putAll(values);
-                case "address" -> addresses.add(new Address(value(values, "network"), value(values, "first")));
-                case "service" ->
-                    services.add(new Service(bits(value(values, "hosts")), Service.Kind.valueOf(words[1])));
-                case "with" -> traits.add(Trait.valueOf(words[1]));
-                default -> faults.addAll(faults(Fault.Kind.valueOf(words[0]), values));
-            }
-        }
-        return new Scenario(
-                world.getOrDefault("seed", 0L),
-                value(world, "managers"),
-                value(world, "workers"),
-                value(world, "networks"),
-                value(world, "swarm"),
-                value(world, "gateway"),
-                value(world, "witness"),
-                value(world, "channel"),
-                addresses.isEmpty() ? List.of(new Address(1, 1)) : addresses,
-                services,
-                traits,
-                faults);
-    }
-
-    private static List<Fault> faults(Fault.Kind kind, Map<String, Long> values) {
-        values.putIfAbsent("lasts", (long) Fault.FOR_GOOD);
-        values.putIfAbsent("network", kind.isOnNetwork() ? 1L : 0L);
-        Stream<Integer> hosts = values.containsKey("host")
-                ? Bits.stream(bits(value(values, "host"))).boxed()
-                : Stream.of(bits(value(values, "hosts")));
-        return hosts.map(host -> new Fault(
-                        kind,
-                        value(values, "at"),
-                        value(values, "lasts"),
-                        host,
-                        value(values, "other"),
-                        value(values, "network")))
-                .toList();
-    }
-
-    private static int value(Map<String, Long> values, String name) {
-        return Math.toIntExact(values.getOrDefault(name, 0L));
-    }
-
-    /** {@return hosts 1 and 3 as 13} */
-    static String digits(int hosts) {
-        return Bits.stream(hosts).mapToObj(Integer::toString).collect(Collectors.joining());
-    }
-
-    private static int bits(int digits) {
-        int bits = 0;
-        for (int rest = digits; rest > 0; rest /= 10) {
-            bits |= 1 << rest % 10;
-        }
-        return bits;
+        return ScenarioFormat.format(this);
     }
 }

@@ -9,11 +9,19 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Makes scenarios from seeds: unkind ones, in which the managers lose their quorum more often than not. */
+/**
+ * Generates a random {@link Scenario} from a seed, biased so that most scenarios lose the quorum. Even seeds
+ * yield a small cluster that needs healing, and odd seeds an arbitrary cluster on up to three networks. Times
+ * are in seconds. Changing the order of the random draws changes the scenario of every seed.
+ */
 public final class Scenarios {
 
-    private static final List<Kind> OF_HOSTS = List.copyOf(EnumSet.range(Kind.POWER, Kind.FIREWALL));
-    private static final List<Kind> OF_SOFTWARE = List.copyOf(EnumSet.range(Kind.DISK_FULL, Kind.GOSSIP));
+    private static final List<Kind> HOST_FAULTS = List.copyOf(EnumSet.range(Kind.POWER, Kind.FIREWALL));
+    private static final List<Kind> SOFTWARE_FAULTS = List.copyOf(EnumSet.range(Kind.DISK_FULL, Kind.GOSSIP));
+    private static final int MAX_FAULT_DURATION = 900;
+
+    /** The number of the only network in a small cluster. */
+    private static final int LAN = 1;
 
     private final Random random;
     private int hosts;
@@ -24,181 +32,214 @@ public final class Scenarios {
         random = new Random(seed);
     }
 
-    /** {@return the scenario of this seed, always the same} */
+    /** Returns the scenario for the seed. The same seed always yields the same scenario. */
     public static Scenario of(long seed) {
-        Scenarios maker = new Scenarios(seed);
-        return maker.complicate(seed % 2 == 0 ? maker.sureToHeal(seed) : maker.make(seed));
+        Scenarios generator = new Scenarios(seed);
+        Scenario base = seed % 2 == 0 ? generator.smallClusterNeedingHeal(seed) : generator.arbitraryCluster(seed);
+        return generator.addComplications(base);
     }
 
-    /** A small cluster that loses most managers and a service, and gets them back. The other faults come while it recovers. */
-    private Scenario sureToHeal(long seed) {
-        managers = List.of(2, 3, 3, 3, 5).get(random.nextInt(5));
+    /**
+     * Creates a small cluster that temporarily loses its quorum and a service, with more faults during the recovery.
+     */
+    private Scenario smallClusterNeedingHeal(long seed) {
+        managers = pick(List.of(2, 3, 3, 3, 5));
         hosts = managers + random.nextInt(3) % 2;
         networks = 1;
         List<Fault> faults = new ArrayList<>();
         for (int host = managers / 2 + 1; host <= managers; host++) {
-            Kind kind = List.of(Kind.POWER, Kind.POWER, Kind.CARD, Kind.CARD, Kind.ENGINE)
-                    .get(random.nextInt(5));
-            faults.add(new Fault(
-                    kind,
-                    20 + random.nextInt(10),
-                    (kind == Kind.ENGINE ? 200 : 35) + random.nextInt(random.nextBoolean() ? 50 : 150),
-                    host,
-                    0,
-                    kind == Kind.CARD ? 1 : 0));
+            Kind kind = pick(List.of(Kind.POWER, Kind.POWER, Kind.CARD, Kind.CARD, Kind.ENGINE));
+            int start = 20 + random.nextInt(10);
+            int minDuration = kind == Kind.ENGINE ? 200 : 35;
+            int duration = minDuration + random.nextInt(random.nextBoolean() ? 50 : 150);
+            Fault fault = Fault.onHost(kind, start, duration, host);
+            faults.add(kind.isOnNetwork() ? fault.withNetwork(LAN) : fault);
         }
-        if (random.nextInt(5) == 0) {
-            // The majority lives and is used, but the gateway is on the minority's side.
+        if (oneIn(5)) {
+            // Use a partition instead: the majority accepts a change, but the gateway is on the minority's side.
             int majority = Bits.upTo(managers) & ~Bits.upTo(managers / 2);
             faults.clear();
-            faults.add(new Fault(Kind.SPLIT, 20, 40 + random.nextInt(160), majority, 0, 1));
-            faults.add(new Fault(Kind.CONFIG, 40 + random.nextInt(60), 1, managers, 0, 0));
+            faults.add(Fault.onNetwork(Kind.SPLIT, 20, 40 + random.nextInt(160), majority, LAN));
+            faults.add(Fault.onHost(Kind.CONFIG, 40 + random.nextInt(60), 1, managers));
         }
         for (int i = random.nextInt(3); i > 0; i--) {
-            Fault f = fault(
-                    OF_HOSTS.get(random.nextInt(OF_HOSTS.size())),
-                    50 + random.nextInt(random.nextBoolean() ? 50 : 250));
-            faults.add(f.lasting(Math.min(f.lasts(), 200)));
+            Fault fault = randomFault(pick(HOST_FAULTS), 50 + random.nextInt(random.nextBoolean() ? 50 : 250));
+            faults.add(fault.lasting(Math.min(fault.lasts(), 200)));
         }
         return new Scenario(
                 seed,
                 managers,
                 hosts - managers,
-                1,
-                1,
-                1,
-                0,
-                1,
-                List.of(new Scenario.Address(1, host()), new Scenario.Address(1, host())),
+                networks,
+                LAN,
+                LAN,
+                Scenario.NO_NETWORK,
+                LAN,
+                List.of(new Scenario.Address(LAN, randomHost()), new Scenario.Address(LAN, randomHost())),
                 List.of(new Scenario.Service(Bits.of(managers), Scenario.Service.Kind.STATELESS)),
                 Set.of(),
                 faults);
     }
 
-    /** Adds data, crashes, operators and Docker's own faults. */
-    private Scenario complicate(Scenario plain) {
+    /** Adds random traits, services with data, operator interventions and faults of Docker itself. */
+    private Scenario addComplications(Scenario base) {
         List<Scenario.Trait> traits = Stream.of(Scenario.Trait.values())
                 .filter(trait -> trait != Scenario.Trait.AUTOLOCK)
                 .filter(trait -> random.nextInt(trait == Scenario.Trait.NO_REJOIN ? 10 : 5) < 2)
                 .toList();
-        List<Scenario.Service> services = new ArrayList<>(plain.services());
+        List<Scenario.Service> services = new ArrayList<>(base.services());
         for (int i = random.nextInt(4); i > 0; i--) {
-            int where = Bits.of(host());
-            Scenario.Service.Kind[] kinds = Scenario.Service.Kind.values();
-            Scenario.Service.Kind kind =
-                    random.nextInt(4) == 0 ? Scenario.Service.Kind.VOLUME : kinds[random.nextInt(kinds.length)];
-            boolean replicas = kind == Scenario.Service.Kind.VOLUME && random.nextInt(10) == 0;
-            services.add(new Scenario.Service(replicas ? where | Bits.of(host()) : where, kind));
+            services.add(randomService());
         }
         List<Fault> faults = new ArrayList<>();
-        // What follows a force shows only if the lost hosts return.
-        boolean allReturn = random.nextInt(3) == 0;
-        for (Fault f : plain.faults()) {
-            faults.add(
-                    allReturn && f.at() > 0 && f.lasts() == Fault.FOR_GOOD ? f.lasting(100 + random.nextInt(200)) : f);
+        // Some consequences of healing only show when the lost hosts return.
+        boolean allReturn = oneIn(3);
+        for (Fault fault : base.faults()) {
+            boolean shorten = allReturn && fault.at() > 0 && fault.lasts() == Fault.FOR_GOOD;
+            faults.add(shorten ? fault.lasting(100 + random.nextInt(200)) : fault);
         }
         for (int i = random.nextInt(4); i > 0; i--) {
-            faults.add(fault(OF_SOFTWARE.get(random.nextInt(OF_SOFTWARE.size())), 30 + random.nextInt(180)));
+            faults.add(randomFault(pick(SOFTWARE_FAULTS), 30 + random.nextInt(180)));
         }
         faults.sort(Comparator.comparingInt(Fault::at));
-        return (random.nextBoolean() ? plain : plain.wellSetUp())
+        return (random.nextBoolean() ? base : base.wellSetUp())
                 .withTraits(traits)
                 .withServices(services)
                 .withFaults(faults);
     }
 
-    private Scenario make(long seed) {
-        // Three and five are what people have.
-        managers = List.of(2, 3, 3, 3, 4, 5, 5, 5, 6, 7).get(random.nextInt(10));
+    private Scenario.Service randomService() {
+        int placement = Bits.of(randomHost());
+        Scenario.Service.Kind kind =
+                oneIn(4) ? Scenario.Service.Kind.VOLUME : pick(List.of(Scenario.Service.Kind.values()));
+        if (kind == Scenario.Service.Kind.VOLUME && oneIn(10)) {
+            placement |= Bits.of(randomHost());
+        }
+        return new Scenario.Service(placement, kind);
+    }
+
+    private Scenario arbitraryCluster(long seed) {
+        // Three and five managers are the most common in practice.
+        managers = pick(List.of(2, 3, 3, 3, 4, 5, 5, 5, 6, 7));
         int workers = Math.max(0, random.nextInt(5) - 2);
         hosts = managers + workers;
         networks = 1 + random.nextInt(3);
-        int swarm = network();
-        int gateway = network();
-        int witness = random.nextInt(3) == 0 ? 0 : swarm;
-        int channel = random.nextBoolean() ? network() : 0;
+        int swarmNetwork = randomNetwork();
+        int gatewayNetwork = randomNetwork();
+        int witnessNetwork = oneIn(3) ? Scenario.NO_NETWORK : swarmNetwork;
+        int peerNetwork = random.nextBoolean() ? randomNetwork() : Scenario.NO_NETWORK;
         List<Scenario.Address> addresses = new ArrayList<>();
         for (int i = random.nextInt(3); i >= 0; i--) {
-            addresses.add(new Scenario.Address(network(), host()));
+            addresses.add(new Scenario.Address(randomNetwork(), randomHost()));
         }
         List<Scenario.Service> services = new ArrayList<>();
         for (int i = random.nextInt(4); i > 0; i--) {
-            int first = host();
-            services.add(new Scenario.Service(Bits.of(first) | Bits.of(host()), Scenario.Service.Kind.STATELESS));
+            int first = randomHost();
+            services.add(new Scenario.Service(Bits.of(first) | Bits.of(randomHost()), Scenario.Service.Kind.STATELESS));
         }
-        List<Fault> faults = new ArrayList<>();
-        for (int host = 1; host <= hosts; host++) {
-            if (random.nextInt(6) == 0) {
-                faults.add(new Fault(Kind.SLOW_DISK, 0, Fault.FOR_GOOD, host, 0, 0));
-            }
-            int network = network();
-            if (network != swarm && random.nextInt(6) == 0) {
-                // It never had one.
-                faults.add(new Fault(Kind.CARD, 0, Fault.FOR_GOOD, host, 0, network));
-            }
-        }
-        int lost = 30 + random.nextInt(30);
-        if (random.nextInt(5) > 0) {
-            loseQuorum(faults, lost);
-        }
-        for (int i = random.nextInt(7); i > 0; i--) {
-            // Most of them around the time at which somebody may be forced.
-            int at = random.nextInt(3) > 0 ? lost - 20 + random.nextInt(140) : random.nextInt(600);
-            faults.add(fault(OF_HOSTS.get(random.nextInt(OF_HOSTS.size())), at));
-        }
-        faults.sort(Comparator.comparingInt(Fault::at));
         return new Scenario(
-                seed, managers, workers, networks, swarm, gateway, witness, channel, addresses, services, Set.of(),
-                faults);
+                seed,
+                managers,
+                workers,
+                networks,
+                swarmNetwork,
+                gatewayNetwork,
+                witnessNetwork,
+                peerNetwork,
+                addresses,
+                services,
+                Set.of(),
+                randomHostFaults(swarmNetwork));
     }
 
-    /** At least half of the managers fail within half a minute. */
-    private void loseQuorum(List<Fault> faults, int at) {
-        int lost = (managers + 1) / 2 + random.nextInt(managers / 2);
-        List<Integer> ids =
+    private List<Fault> randomHostFaults(int swarmNetwork) {
+        List<Fault> faults = new ArrayList<>();
+        for (int host = 1; host <= hosts; host++) {
+            if (oneIn(6)) {
+                faults.add(Fault.onHost(Kind.SLOW_DISK, 0, Fault.FOR_GOOD, host));
+            }
+            int network = randomNetwork();
+            if (network != swarmNetwork && oneIn(6)) {
+                // This host is not attached to that network at all.
+                faults.add(Fault.onNetwork(Kind.CARD, 0, Fault.FOR_GOOD, host, network));
+            }
+        }
+        int quorumLostAt = 30 + random.nextInt(30);
+        if (!oneIn(5)) {
+            loseQuorum(faults, quorumLostAt);
+        }
+        for (int i = random.nextInt(7); i > 0; i--) {
+            // Most faults begin around the time at which an agent may force a new cluster.
+            int start = oneIn(3) ? random.nextInt(600) : quorumLostAt - 20 + random.nextInt(140);
+            faults.add(randomFault(pick(HOST_FAULTS), start));
+        }
+        faults.sort(Comparator.comparingInt(Fault::at));
+        return faults;
+    }
+
+    /** Adds faults that take down at least half of the managers within half a minute. */
+    private void loseQuorum(List<Fault> faults, int start) {
+        int lostManagers = (managers + 1) / 2 + random.nextInt(managers / 2);
+        List<Integer> remaining =
                 new ArrayList<>(Bits.stream(Bits.upTo(managers)).boxed().toList());
-        for (int i = 0; i < lost; i++) {
-            int host = ids.get(random.nextInt(ids.size()));
-            ids.removeIf(id -> id == host);
-            int lasts = switch (random.nextInt(4)) {
-                case 0 -> lasts();
-                // Back when the others are about to act.
+        for (int i = 0; i < lostManagers; i++) {
+            int host = pick(remaining);
+            remaining.removeIf(id -> id == host);
+            int duration = switch (random.nextInt(4)) {
+                case 0 -> randomDuration();
+                // The manager returns just when the other agents are about to act.
                 case 1 -> 50 + random.nextInt(50);
                 default -> Fault.FOR_GOOD;
             };
-            Kind kind = random.nextInt(3) == 0 ? Kind.ENGINE : Kind.POWER;
-            faults.add(new Fault(kind, at + random.nextInt(30), lasts, host, 0, 0));
+            Kind kind = oneIn(3) ? Kind.ENGINE : Kind.POWER;
+            faults.add(Fault.onHost(kind, start + random.nextInt(30), duration, host));
         }
     }
 
-    private Fault fault(Kind kind, int at) {
-        int host = host();
+    private Fault randomFault(Kind kind, int start) {
+        int host = randomHost();
         int other = 1 + (host + random.nextInt(hosts - 1)) % hosts;
         return switch (kind) {
             case POWER, ENGINE, AGENT, PAUSE, SUSPEND, SLOW_DISK, SLOW_ENGINE ->
-                new Fault(kind, at, lasts(), host, 0, 0);
+                Fault.onHost(kind, start, randomDuration(), host);
             case CONFIG, DISK_FULL, READ_ONLY, OBSERVE, REFUSALS ->
-                new Fault(kind, at, random.nextInt(3) == 0 ? Fault.FOR_GOOD : lasts(), host, 0, 0);
-            case BY_HAND, REJOINED, DRAIN, STALE_LINK, GOSSIP -> new Fault(kind, at, 1, host, 0, 0);
-            case CLOCK -> new Fault(kind, at, lasts(), host, random.nextInt(99) - 49, 0);
-            case CARD, DEAF, MUTE, FIREWALL -> new Fault(kind, at, lasts(), host, 0, network());
-            case PAIR, ONE_WAY -> new Fault(kind, at, lasts(), host, other, network());
-            case SPLIT -> new Fault(kind, at, lasts(), random.nextInt(1 << hosts) << 1, 0, network());
-            case SWITCH -> new Fault(kind, at, lasts(), 0, 0, network());
-            default -> throw new IllegalArgumentException(kind + " is only for hand-written worlds");
+                Fault.onHost(kind, start, oneIn(3) ? Fault.FOR_GOOD : randomDuration(), host);
+            case BY_HAND, REJOINED, DRAIN, STALE_LINK, GOSSIP -> Fault.onHost(kind, start, 1, host);
+            case CLOCK -> new Fault(kind, start, randomDuration(), host, randomClockJumpHours(), Scenario.NO_NETWORK);
+            case CARD, DEAF, MUTE, FIREWALL -> Fault.onNetwork(kind, start, randomDuration(), host, randomNetwork());
+            case PAIR, ONE_WAY -> new Fault(kind, start, randomDuration(), host, other, randomNetwork());
+            case SPLIT -> Fault.onNetwork(kind, start, randomDuration(), randomHostSet(), randomNetwork());
+            case SWITCH -> Fault.onNetwork(kind, start, randomDuration(), /* host= */ 0, randomNetwork());
+            default -> throw new IllegalArgumentException(kind + " is only for hand-written scenarios");
         };
     }
 
-    /** From a moment to a quarter of an hour, as many short ones as long ones. */
-    private int lasts() {
-        return (int) Math.exp(random.nextDouble() * Math.log(900));
+    /** Returns a log-uniform duration, so that short faults are as common as long faults. */
+    private int randomDuration() {
+        return (int) Math.exp(random.nextDouble() * Math.log(MAX_FAULT_DURATION));
     }
 
-    private int host() {
+    private int randomHost() {
         return 1 + random.nextInt(hosts);
     }
 
-    private int network() {
+    private int randomNetwork() {
         return 1 + random.nextInt(networks);
+    }
+
+    private int randomHostSet() {
+        return random.nextInt(1 << hosts) << 1;
+    }
+
+    private int randomClockJumpHours() {
+        return random.nextInt(99) - 49;
+    }
+
+    private boolean oneIn(int n) {
+        return random.nextInt(n) == 0;
+    }
+
+    private <T> T pick(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
     }
 }

@@ -6,56 +6,49 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Where tasks run. A leader replaces a task that has ended, or whose node is down. It chooses the new node at once, knows nothing of
- * volumes, and starts the task after the restart delay. A constraint that comes before that still holds. A drain saves
- * the delay. The new task also waits for the end of the old one, unless that node is down or the leader has changed.
+ * Simulates Swarm's task scheduling. The leader replaces a task that has ended or whose node is down or drained.
+ * It assigns the replacement at once, ignoring volumes, and starts it after the restart delay. A constraint that
+ * is added during the delay still takes effect, and a drain skips the delay. The replacement also waits for the
+ * old task to end, unless the old node is down or the leader has changed. Times are simulated milliseconds.
  */
 final class Scheduler {
     private static final long RESTART_DELAY = 5000;
     private static final long OLD_TASK_TIMEOUT = 60_000;
-    private final Simulation world;
+    private final Simulation simulation;
 
-    /** When a task last started or ended. */
+    /** When a task was last started or replaced. */
     long movedAt = Simulation.LONG_AGO;
 
-    /** The same for a task with data. */
+    /** When a task with a local volume was last started or replaced. */
     long dataMovedAt = Simulation.LONG_AGO;
 
-    /** The history whose leader has stopped each task, by id. */
+    /** The Raft branch whose leader stopped each task, by task ID. */
     final Map<String, Branch> stoppedBy = new HashMap<>();
 
-    Scheduler(Simulation world) {
-        this.world = world;
+    Scheduler(Simulation simulation) {
+        this.simulation = simulation;
     }
 
-    /** {@return the store with the services of the scenario, which run} */
-    Store deploy(Store empty) {
-        Store store = empty;
-        for (Scenario.Service spec : world.scenario.services()) {
+    /** Starts the scenario's services on their hosts, and returns the store with those services and tasks added. */
+    Store deploy(Store initial) {
+        Store store = initial;
+        for (Scenario.Service spec : simulation.scenario.services()) {
             int number = store.services().size();
-            List<Host> hosts = Bits.stream(spec.hosts()).mapToObj(world::host).toList();
-            store = store.with(
-                    new Store.Service(number, "s" + number, spec, List.of(), Map.of(), 0),
-                    spec.kind() == Scenario.Service.Kind.CONSTRAINED
-                            ? List.of("node.hostname==" + hosts.getFirst().name)
-                            : List.of(),
-                    Map.of());
+            List<Host> hosts =
+                    Bits.stream(spec.hosts()).mapToObj(simulation::host).toList();
+            boolean constrained = spec.kind() == Scenario.Service.Kind.CONSTRAINED;
+            List<String> constraints = constrained ? List.of("node.hostname==" + hosts.getFirst().name) : List.of();
+            store = store.with(Store.Service.of(number, spec), constraints, Map.of());
             for (Host host : hosts) {
-                Instant then = host.wall().minus(Duration.ofDays(5));
-                Store.Task task = new Store.Task(
-                        world.newId("t"),
-                        number,
-                        hosts.indexOf(host) + 1,
-                        host.docker.nodeId,
-                        true,
-                        "running",
-                        then,
-                        then,
-                        0,
-                        true);
+                Instant started = host.wall().minus(Duration.ofDays(5));
+                int slot = hosts.indexOf(host) + 1;
+                Store.Task task = Store.Task.pending(simulation.newId("t"), number, slot, started, /* startsAt= */ 0)
+                        .on(host.docker.nodeId())
+                        .in("running", started);
                 store = store.with(task);
                 host.docker.containers.add(task);
             }
@@ -63,73 +56,87 @@ final class Scheduler {
         return store;
     }
 
+    /** Runs one second of scheduling on a branch that has a leader. */
     void second(Branch branch) {
-        for (Docker engine : world.engines) {
-            if (engine.session && engine.branch == branch) {
-                for (Store.Task task : engine.containers) {
+        for (Docker docker : simulation.engines) {
+            if (docker.session && docker.branch == branch) {
+                for (Store.Task task : docker.containers) {
                     if (!branch.store.wants(task)) {
                         stoppedBy.putIfAbsent(task.id(), branch);
-                        engine.stop(task);
+                        docker.stop(task);
                     }
                 }
             }
         }
         for (Store.Task task : branch.store.tasks()) {
             if (task.wanted() || task.runs()) {
-                follow(branch, task);
+                reconcileTask(branch, task);
             }
         }
     }
 
-    private void follow(Branch branch, Store.Task task) {
+    private void reconcileTask(Branch branch, Store.Task task) {
         Store.Service service = branch.store.services().get(task.service());
-        Store.Node node = branch.store.node(task.node());
-        boolean heard = node != null && Raft.isHeard(branch, node);
+        Optional<Store.Node> node = branch.store.findNodeOf(task);
+        Optional<Host> connectedHost =
+                node.filter(assigned -> Raft.isHeard(branch, assigned)).map(Store.Node::host);
         if (!task.wanted()) {
-            if (heard
-                    && node.host().docker.containers.stream()
-                            .noneMatch(own -> own.id().equals(task.id()))) {
-                branch.store = branch.store.with(task.in("shutdown", node.host().wall()));
-            }
+            connectedHost.ifPresent(host -> confirmShutdown(branch, task, host));
         } else if (task.node().isEmpty()) {
-            place(branch, task, service);
-        } else if (node == null || node.isDown() || node.isDrained() || !service.allows(node)) {
+            assignNode(branch, task, service);
+        } else if (node.isEmpty() || !canKeepTask(node.get(), service)) {
             replace(branch, task);
-        } else if (heard && task.runs()) {
-            check(branch, task, service, node.host());
-        } else if (heard
-                && world.time.now() >= task.startsAt()
-                && !awaitsOldTask(branch, task)
-                && node.host().docker.canStartTasks()) {
-            Store.Task started = task.in("running", node.host().wall());
-            branch.store = branch.store.with(started);
-            // Two histories can start the same task, and it has only one container.
-            node.host().docker.containers.removeIf(own -> own.id().equals(task.id()));
-            node.host().docker.exited.remove(task.id());
-            node.host().docker.containers.add(started);
-            node.host().event(Question.Change.CONTAINER);
-            node.host().tell("starts " + service.id() + " for " + branch.leader);
-            moves(task);
-            world.data.starts(branch, started, node.host());
+        } else if (task.runs()) {
+            connectedHost.ifPresent(host -> checkRunningTask(branch, task, service, host));
+        } else {
+            connectedHost.ifPresent(host -> startIfDue(branch, task, service, host));
         }
+    }
+
+    private static boolean canKeepTask(Store.Node node, Store.Service service) {
+        return !node.isDown() && !node.isDrained() && service.allows(node);
+    }
+
+    private static void confirmShutdown(Branch branch, Store.Task task, Host host) {
+        if (host.docker.containers.stream()
+                .noneMatch(container -> container.id().equals(task.id()))) {
+            branch.store = branch.store.with(task.in("shutdown", host.wall()));
+        }
+    }
+
+    private void startIfDue(Branch branch, Store.Task task, Store.Service service, Host host) {
+        if (simulation.time.now() < task.startsAt() || awaitsOldTask(branch, task) || !host.docker.canStartTasks()) {
+            return;
+        }
+        Store.Task started = task.in("running", host.wall());
+        branch.store = branch.store.with(started);
+        // Two branches can start the same task, but the task has only one container.
+        host.docker.containers.removeIf(container -> container.id().equals(task.id()));
+        host.docker.exited.remove(task.id());
+        host.docker.containers.add(started);
+        host.event(Question.Change.CONTAINER);
+        host.tell("starts " + service.id() + " for " + branch.leader);
+        recordMove(task);
+        simulation.data.starts(branch, started, host);
     }
 
     private boolean awaitsOldTask(Branch branch, Store.Task task) {
-        String awaited = branch.awaited.get(task.id());
-        return world.time.now() < task.startsAt() + OLD_TASK_TIMEOUT
+        String predecessorId = branch.awaited.get(task.id());
+        return simulation.time.now() < task.startsAt() + OLD_TASK_TIMEOUT
                 && branch.store.tasks().stream()
-                        .filter(old -> old.id().equals(awaited) && old.runs())
-                        .map(old -> branch.store.node(old.node()))
-                        .anyMatch(node -> node != null && !node.isDown());
+                        .filter(old -> old.id().equals(predecessorId) && old.runs())
+                        .flatMap(old -> branch.store.findNodeOf(old).stream())
+                        .anyMatch(node -> !node.isDown());
     }
 
-    private void check(Branch branch, Store.Task task, Store.Service service, Host host) {
+    private void checkRunningTask(Branch branch, Store.Task task, Store.Service service, Host host) {
         if (host.docker.containers.contains(task)) {
             if (!host.docker.isStopping(task)) {
-                world.data.runs(branch, task);
+                simulation.data.runs(branch, task);
             }
         } else if (service.spec().kind() == Scenario.Service.Kind.ON_FAILURE
                 && host.docker.exited.containsKey(task.id())) {
+            // The container exited with 0 after SIGTERM, so the on-failure policy does not restart it.
             branch.store = branch.store.with(
                     task.in("complete", host.docker.exited.get(task.id())).givenUp());
             host.tell("leaves " + service.id() + " stopped");
@@ -138,43 +145,44 @@ final class Scheduler {
         }
     }
 
-    private void place(Branch branch, Store.Task task, Store.Service service) {
-        List<Store.Node> able = branch.store.nodes().stream()
+    private void assignNode(Branch branch, Store.Task task, Store.Service service) {
+        List<Store.Node> eligible = branch.store.nodes().stream()
                 .filter(node -> node.isReady() && !node.isDrained() && service.allows(node))
                 .toList();
-        if (!able.isEmpty()) {
-            branch.store = branch.store.with(
-                    task.on(able.get(world.random.nextInt(able.size())).id()));
+        if (!eligible.isEmpty()) {
+            branch.store = branch.store.with(task.on(
+                    eligible.get(simulation.random.nextInt(eligible.size())).id()));
         }
     }
 
     private void replace(Branch branch, Store.Task old) {
         Instant now = branch.leader.host.wall();
-        moves(old);
-        Store.Node node = branch.store.node(old.node());
-        long delay = node != null && node.isDrained() ? 0 : RESTART_DELAY;
-        String id = world.newId("t");
-        if (node != null && !node.isDown()) {
+        recordMove(old);
+        Optional<Store.Node> node = branch.store.findNodeOf(old);
+        long delay = node.isPresent() && node.get().isDrained() ? 0 : RESTART_DELAY;
+        String id = simulation.newId("t");
+        if (node.isPresent() && !node.get().isDown()) {
             branch.awaited.put(id, old.id());
         }
-        branch.store = branch.store
-                .with((old.ran() ? old : old.in("shutdown", now)).givenUp())
-                .with(new Store.Task(
-                        id, old.service(), old.slot(), "", true, "pending", now, now, movedAt + delay, false));
+        Store.Task replaced = old.ran() ? old : old.in("shutdown", now);
+        Store.Task replacement = Store.Task.pending(id, old.service(), old.slot(), now, simulation.time.now() + delay);
+        branch.store = branch.store.with(replaced.givenUp()).with(replacement);
     }
 
-    private void moves(Store.Task task) {
-        movedAt = world.time.now();
-        dataMovedAt = world.scenario.services().get(task.service()).hasData() ? movedAt : dataMovedAt;
+    private void recordMove(Store.Task task) {
+        movedAt = simulation.time.now();
+        if (simulation.scenario.services().get(task.service()).hasData()) {
+            dataMovedAt = movedAt;
+        }
     }
 
-    /** {@code docker service update --force}. */
+    /** Simulates {@code docker service update --force}, which replaces the task in every slot. */
     void refresh(Branch branch, Store.Service service) {
-        Map<Integer, Store.Task> latest = new TreeMap<>();
+        Map<Integer, Store.Task> latestBySlot = new TreeMap<>();
         branch.store.tasks().stream()
                 .filter(task -> task.service() == service.number())
-                .forEach(task -> latest.put(task.slot(), task));
-        latest.values().forEach(task -> replace(branch, task));
+                .forEach(task -> latestBySlot.put(task.slot(), task));
+        latestBySlot.values().forEach(task -> replace(branch, task));
         branch.store = branch.store.with(service, service.constraints(), service.labels());
     }
 }

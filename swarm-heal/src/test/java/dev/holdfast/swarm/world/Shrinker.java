@@ -2,79 +2,83 @@ package dev.holdfast.swarm.world;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Makes a scenario smaller, as long as what it shows stays. */
+/**
+ * Reduces a failing {@link Scenario} to a smaller scenario that still fails, as in property-based testing, so
+ * that the trace of a failure is short enough to read.
+ */
 public final class Shrinker {
 
-    /** Each smaller scenario draws other random numbers, so that one seed alone would often miss. */
-    private static final int SEEDS = 8;
+    /** A smaller scenario draws different random numbers, so a single seed would often miss the failure. */
+    private static final int SEEDS_PER_CANDIDATE = 8;
 
     private Shrinker() {}
 
-    /** {@return the smallest scenario found of which this still holds} */
-    public static Scenario shrink(Scenario scenario, Predicate<Scenario> shows) {
-        Scenario smallest = scenario;
-        for (Scenario next = smallest; next != null; next = smaller(smallest, shows)) {
-            smallest = next;
-        }
-        return smallest;
+    /** Simplifies the scenario step by step, until no simpler variant fails. */
+    public static Scenario shrink(Scenario scenario, Predicate<Scenario> fails) {
+        return findSmaller(scenario, fails)
+                .map(smaller -> shrink(smaller, fails))
+                .orElse(scenario);
     }
 
-    private static Scenario smaller(Scenario scenario, Predicate<Scenario> shows) {
+    private static Optional<Scenario> findSmaller(Scenario scenario, Predicate<Scenario> fails) {
         return candidates(scenario)
-                .flatMap(candidate -> Stream.iterate(0L, i -> i < SEEDS, i -> i + 1)
+                .flatMap(candidate -> Stream.iterate(0L, i -> i < SEEDS_PER_CANDIDATE, i -> i + 1)
                         .map(i -> candidate.withSeed(i == 0 ? scenario.seed() : i)))
-                .filter(shows)
-                .findFirst()
-                .orElse(null);
+                .filter(fails)
+                .findFirst();
     }
 
-    /** The greatest steps first. */
-    private static Stream<Scenario> candidates(Scenario s) {
-        List<Scenario> found = new ArrayList<>();
-        for (int host = s.hosts(); host > 0 && s.hosts() > 2; host--) {
-            if (host > s.managers() || s.managers() > 2) {
-                found.add(s.withoutHost(host));
+    /** Returns the variants that are one step simpler, starting with the largest reductions. */
+    private static Stream<Scenario> candidates(Scenario scenario) {
+        List<Scenario> candidates = new ArrayList<>();
+        for (int host = scenario.hosts(); host > 0 && scenario.hosts() > 2; host--) {
+            if (host > scenario.managers() || scenario.managers() > 2) {
+                candidates.add(scenario.withoutHost(host));
             }
         }
-        for (int network = s.networks(); network > 1; network--) {
-            for (int into = 1; into <= s.networks(); into++) {
+        for (int network = scenario.networks(); network > 1; network--) {
+            for (int into = 1; into <= scenario.networks(); into++) {
                 if (into != network) {
-                    found.add(s.mergeNetworks(network, into));
+                    candidates.add(scenario.mergeNetworks(network, into));
                 }
             }
         }
-        if (s.channel() != 0) {
-            found.add(s.withoutChannel());
+        if (scenario.hasPeerChannel()) {
+            candidates.add(scenario.withoutChannel());
         }
-        without(s.faults(), s::withFaults, found);
-        without(s.traits().stream().sorted().toList(), s::withTraits, found);
-        without(s.services(), s::withServices, found);
-        if (s.addresses().size() > 1) {
-            without(s.addresses(), s::withAddresses, found);
+        addRemovals(scenario.faults(), scenario::withFaults, candidates);
+        addRemovals(scenario.traits().stream().sorted().toList(), scenario::withTraits, candidates);
+        addRemovals(scenario.services(), scenario::withServices, candidates);
+        if (scenario.addresses().size() > 1) {
+            addRemovals(scenario.addresses(), scenario::withAddresses, candidates);
         }
-        for (int i = 0; i < s.faults().size(); i++) {
-            Fault fault = s.faults().get(i);
-            // A pause can't be mended before its time.
+        for (int i = 0; i < scenario.faults().size(); i++) {
+            Fault fault = scenario.faults().get(i);
+            // A permanent fault is simpler than a temporary fault. A pause must stay temporary, because the simulation
+            // cannot end it early.
             if (fault.lasts() != Fault.FOR_GOOD
                     && fault.kind() != Fault.Kind.PAUSE
                     && fault.kind() != Fault.Kind.SUSPEND) {
-                List<Fault> changed = new ArrayList<>(s.faults());
+                List<Fault> changed = new ArrayList<>(scenario.faults());
                 changed.set(i, fault.lasting(Fault.FOR_GOOD));
-                found.add(s.withFaults(changed));
+                candidates.add(scenario.withFaults(changed));
             }
         }
-        return found.stream();
+        return candidates.stream();
     }
 
-    private static <T> void without(List<T> all, Function<List<T>, Scenario> with, List<Scenario> found) {
-        for (int i = 0; i < all.size(); i++) {
-            List<T> fewer = new ArrayList<>(all);
+    /** Adds one candidate for each element of the list, with that element removed. */
+    private static <T> void addRemovals(
+            List<T> elements, Function<List<T>, Scenario> toScenario, List<Scenario> candidates) {
+        for (int i = 0; i < elements.size(); i++) {
+            List<T> fewer = new ArrayList<>(elements);
             fewer.remove(i);
-            found.add(with.apply(fewer));
+            candidates.add(toScenario.apply(fewer));
         }
     }
 }

@@ -7,35 +7,42 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import org.assertj.core.util.Throwables;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Plays a scenario on virtual time: networks, raft, virtual addresses, services and faults as they truly are, beside agents that see of it
- * what they can. Knows nothing of the agents but {@link Agent}.
+ * One deterministic run of a {@link Scenario} in virtual time. The simulation holds the true state of the hosts,
+ * networks, Raft groups and tasks, injects the scenario's faults, and runs an {@link Agent} on each host. Four
+ * checkers compare the agents' behaviour with the true state and report each {@link Harm}. Times are simulated
+ * milliseconds.
  */
 final class Simulation implements AutoCloseable {
 
-    /** How long a MASTER is not heard before another host takes over, milliseconds. */
-    private static final long TAKE_OVER = 3000;
+    /** How long a host waits for a VRRP advert before it takes over an address. */
+    private static final long TAKE_OVER_DELAY = 3000;
 
-    /** Who needs no healing after that much quiet will need none, milliseconds. */
-    private static final long QUIET = 90_000;
+    /** How long a cluster in which a manager lacks a leader must be inactive before it counts as settled. */
+    private static final long LEADERLESS_SETTLE_TIME = 90_000;
 
-    /** The same while every manager has a leader. */
-    private static final long SETTLED = 35_000;
+    /** How long a cluster in which every manager has a leader must be inactive before it counts as settled. */
+    private static final long SETTLE_TIME = 35_000;
 
-    /** How long healing may take when nothing happens any more: every pause there is, one after the other, milliseconds. */
-    private static final long HEALED_WITHIN = 20 * 60_000;
+    /** How long the agents get to repair a violation: the sum of all their timeouts and backoffs. */
+    private static final long HEAL_TIMEOUT = 20 * 60_000;
 
-    /** An agent that has used up a limit goes on after an hour, milliseconds. */
-    private static final long LIMITS_END_WITHIN = 65 * 60_000;
+    /** How long an agent that has exhausted an hourly rate limit may have to wait. */
+    private static final long RATE_LIMIT_TIMEOUT = 65 * 60_000;
 
-    /** For how long an agent may keep a world going in which nothing is wrong, milliseconds. */
-    private static final long MAX_BUSY = 5 * 60_000;
+    /** How long a busy agent may prolong a run in which no invariant is violated. */
+    private static final long MAX_BUSY_TIME = 5 * 60_000;
 
+    private static final long SETTLE_CHECK_INTERVAL = 5000;
+    private static final long MIN_RUN_TIME = 30_000;
+    /** A time long before the start of the run, as the initial value of timestamps. */
     static final long LONG_AGO = -Duration.ofDays(9).toMillis();
 
     final Scenario scenario;
@@ -51,43 +58,47 @@ final class Simulation implements AutoCloseable {
     final CallJudge calls;
     final DataJudge data;
     final EndJudge end;
+    /** The number of reconciliation rounds that all agents have run. */
     long rounds;
 
-    /** The ids of the tasks that an operator's force has stopped. */
+    /** The IDs of the tasks that stopped because an operator forced a new cluster. */
     final Set<String> stoppedByHand = new HashSet<>();
 
-    /** When a fault last began. */
     long faultAt = LONG_AGO;
 
-    private final List<Fault> lasting = new ArrayList<>();
-    private final StringBuilder story;
+    private final List<Fault> activeFaults = new ArrayList<>();
+    private final boolean tracing;
+    private final StringBuilder story = new StringBuilder();
     private final Set<Excuse> excuses = EnumSet.noneOf(Excuse.class);
     private final Set<Harm.Kind> damage = EnumSet.noneOf(Harm.Kind.class);
     private final Store backup;
-    private Harm harm;
-    private long lastFaultAt = 30_000;
-    private boolean mended;
-    private long stirredAt;
-    private int ids;
+    private @Nullable Harm failure;
+
+    /** When the last fault of the current phase begins or ends. */
+    private long lastFaultChangeAt = MIN_RUN_TIME;
+
+    private boolean allFaultsEnded;
+    private long lastActivityAt;
+    private int lastId;
 
     /**
-     * A world that has not begun.
+     * Sets up a healthy cluster for the scenario.
      *
-     * @param patience for how long nobody may be forced while every service has a running task, seconds
-     * @param telling whether to keep its story
+     * @param patienceSeconds how long agents must wait before forcing a new cluster while every service is running
+     * @param tracing whether to record a trace
      */
-    Simulation(Scenario scenario, Agent.Starter starter, int patience, boolean telling) {
+    Simulation(Scenario scenario, Agent.Starter starter, int patienceSeconds, boolean tracing) {
         this.scenario = scenario;
         this.starter = starter;
         this.networks = new Networks(scenario.networks(), scenario.hosts());
         this.random = new SplittableRandom(scenario.seed());
-        this.story = telling ? new StringBuilder() : null;
+        this.tracing = tracing;
         for (int id = 1; id <= scenario.hosts(); id++) {
             hosts.add(new Host(this, id, new SplittableRandom(scenario.seed() * 31 + id)));
             engines.add(host(id).docker);
         }
         this.raft = new Raft(this);
-        this.forces = new ForceJudge(this, patience);
+        this.forces = new ForceJudge(this, patienceSeconds);
         this.calls = new CallJudge(this);
         this.data = new DataJudge(this);
         this.end = new EndJudge(this);
@@ -95,138 +106,149 @@ final class Simulation implements AutoCloseable {
     }
 
     /**
-     * Plays the faults until the world is at rest, and judges it. Then mends the faults that are left, and does the same again.
+     * Injects the faults, waits until the cluster has settled, and checks the end state. Then ends the permanent
+     * faults, and waits and checks again.
      *
-     * @return the first harm without an excuse; null if there is none
+     * @return the first violation that has no exemption
      */
-    Harm play() {
+    Optional<Harm> play() {
         for (Fault fault : scenario.faults()) {
-            long from = fault.at() * 1000L;
-            time.at(from, () -> begins(fault));
-            lastFaultAt = Math.max(lastFaultAt, from);
+            long startAt = fault.at() * 1000L;
+            time.at(startAt, () -> beginFault(fault));
+            lastFaultChangeAt = Math.max(lastFaultChangeAt, startAt);
             if (fault.lasts() < Fault.FOR_GOOD) {
-                time.at(from + fault.lasts() * 1000L, () -> ends(fault));
-                lastFaultAt = Math.max(lastFaultAt, from + fault.lasts() * 1000L);
+                time.at(startAt + fault.lasts() * 1000L, () -> endFault(fault));
+                lastFaultChangeAt = Math.max(lastFaultChangeAt, startAt + fault.lasts() * 1000L);
             }
         }
-        hosts.forEach(h -> h.set(lasting));
-        second();
+        hosts.forEach(host -> host.set(activeFaults));
+        tick();
         try {
-            time.runWhile(5000, this::goesOn);
+            time.runWhile(SETTLE_CHECK_INTERVAL, this::checkProgress);
         } catch (AssertionError e) {
             blame(Harm.Kind.EXCEPTION, Throwables.getStackTrace(e));
         }
-        return harm;
+        return Optional.ofNullable(failure);
     }
 
-    private boolean goesOn() {
-        if (harm != null || time.now() <= lastFaultAt) {
-            return harm == null;
-        }
-        mended = lasting.isEmpty();
-        if (isRestless(time.now() - lastFaultAt)) {
-            return true;
-        }
-        end.judge(mended).forEach(this::judge);
-        List.copyOf(lasting).forEach(this::ends);
-        lastFaultAt = time.now();
-        return harm == null && !mended;
-    }
-
-    private boolean isRestless(long sinceLastFault) {
-        long quiet = time.now() - stirredAt;
-        if (sinceLastFault >= LIMITS_END_WITHIN + HEALED_WITHIN) {
+    /**
+     * Checks the end state and ends the remaining faults once the cluster has settled. Returns whether to keep
+     * running.
+     */
+    private boolean checkProgress() {
+        if (failure != null) {
             return false;
         }
-        if (quiet < SETTLED
-                || (quiet < QUIET && engines.stream().anyMatch(engine -> engine.listens() && !engine.isLed()))) {
+        if (time.now() <= lastFaultChangeAt) {
             return true;
         }
-        if (end.judge(mended).stream().anyMatch(found -> found.excuse() == null)) {
+        allFaultsEnded = activeFaults.isEmpty();
+        if (isStillSettling(time.now() - lastFaultChangeAt)) {
+            return true;
+        }
+        end.judge(allFaultsEnded).forEach(this::judge);
+        List.copyOf(activeFaults).forEach(this::endFault);
+        lastFaultChangeAt = time.now();
+        return failure == null && !allFaultsEnded;
+    }
+
+    private boolean isStillSettling(long sinceLastFault) {
+        long idleTime = time.now() - lastActivityAt;
+        if (sinceLastFault >= RATE_LIMIT_TIMEOUT + HEAL_TIMEOUT) {
+            return false;
+        }
+        boolean managerLacksLeader = engines.stream().anyMatch(docker -> docker.listens() && !docker.isLed());
+        if (idleTime < (managerLacksLeader ? LEADERLESS_SETTLE_TIME : SETTLE_TIME)) {
+            return true;
+        }
+        if (end.judge(allFaultsEnded).stream()
+                .anyMatch(violation -> violation.excuse().isEmpty())) {
             if (hosts.stream().anyMatch(host -> host.refuses(Reason.LIMIT_REACHED))) {
                 stir();
             }
-            return quiet < HEALED_WITHIN;
+            return idleTime < HEAL_TIMEOUT;
         }
-        return sinceLastFault < MAX_BUSY
+        return sinceLastFault < MAX_BUSY_TIME
                 && hosts.stream().anyMatch(host -> host.isAttended() && host.process.agent.isBusy());
     }
 
-    /** Something has happened that agents may answer. */
+    /** Restarts the settling time, because something has happened to which agents may react. */
     void stir() {
-        stirredAt = time.now();
+        lastActivityAt = time.now();
     }
 
+    /** Reports a violation for which no exemption is possible. */
     void blame(Harm.Kind kind, String text) {
-        judge(new Harm(kind, text, null));
+        judge(new Harm(kind, text, Optional.empty()));
     }
 
-    /** Ends the world with this harm, or counts its excuse. */
-    void judge(Harm found) {
-        damage.add(found.kind());
-        if (found.excuse() != null) {
-            excuses.add(found.excuse());
-            tell(found, "(excused: " + found.excuse() + ")");
-        } else if (harm == null) {
-            harm = found;
-            tell(found.kind(), found.text());
+    /** Records a violation. The first violation without an exemption fails the run. */
+    void judge(Harm violation) {
+        damage.add(violation.kind());
+        if (violation.excuse().isPresent()) {
+            Excuse exemption = violation.excuse().get();
+            excuses.add(exemption);
+            tell(violation, "(excused: " + exemption + ")");
+        } else if (failure == null) {
+            failure = violation;
+            tell(violation.kind(), violation.text());
         }
     }
 
-    /** {@return the kinds of all harms so far, with or without an excuse} */
+    /** Returns the kinds of all violations so far, including exempt ones. */
     Set<Harm.Kind> damage() {
         return damage;
     }
 
-    /** {@return whether only a firewall keeps the first host from connecting to the second} */
+    /** Returns whether only a firewall prevents the first host from connecting to the second. */
     boolean isBehindFirewall(Host from, Host to) {
         if (from.reaches(to)
                 || to.has(Fault.Kind.POWER)
                 || to.isPaused()
-                || lasting.stream().noneMatch(fault -> fault.kind() == Fault.Kind.FIREWALL)) {
+                || activeFaults.stream().noneMatch(fault -> fault.kind() == Fault.Kind.FIREWALL)) {
             return false;
         }
-        Networks open = new Networks(scenario.networks(), scenario.hosts());
-        open.set(lasting.stream()
+        Networks withoutFirewalls = new Networks(scenario.networks(), scenario.hosts());
+        withoutFirewalls.set(activeFaults.stream()
                 .filter(fault -> fault.kind() != Fault.Kind.FIREWALL)
                 .toList());
-        return open.linked(scenario.swarm(), from.id, to.id);
+        return withoutFirewalls.linked(scenario.swarm(), from.id, to.id);
     }
 
-    /** {@return whether the channel loses messages} That fault is the last one to be mended. */
+    /** Returns whether the peer channel drops messages. The loss stops some time after all faults have ended. */
     boolean isLossy() {
-        return !scenario.has(Scenario.Trait.GOOD_CHANNEL) && !(mended && time.now() - lastFaultAt > MAX_BUSY);
+        return !scenario.has(Scenario.Trait.GOOD_CHANNEL)
+                && !(allFaultsEnded && time.now() - lastFaultChangeAt > MAX_BUSY_TIME);
     }
 
     boolean isSplit() {
-        return lasting.stream().anyMatch(fault -> fault.kind() == Fault.Kind.SPLIT);
+        return activeFaults.stream().anyMatch(fault -> fault.kind() == Fault.Kind.SPLIT);
     }
 
     Set<Excuse> excuses() {
         return excuses;
     }
 
-    /** {@return a random time between so many seconds, milliseconds} */
-    long between(int from, int to) {
-        return random.nextLong(from * 1000L, to * 1000L);
+    /** Returns a random delay in milliseconds between the given numbers of seconds. */
+    long between(int minSeconds, int maxSeconds) {
+        return random.nextLong(minSeconds * 1000L, maxSeconds * 1000L);
     }
 
     String newId(String prefix) {
-        return prefix + ++ids;
+        return prefix + ++lastId;
     }
 
     boolean isTelling() {
-        return story != null;
+        return tracing;
     }
 
-    /** {@return how much time has passed, seconds} */
     long seconds() {
         return time.now() / 1000;
     }
 
-    /** {@return what happened} */
+    /** Returns the recorded trace, with one line per event. */
     String story() {
-        return story == null ? "" : story.toString();
+        return story.toString();
     }
 
     @Override
@@ -234,34 +256,41 @@ final class Simulation implements AutoCloseable {
         time.close();
     }
 
-    Host host(Endpoint at) {
-        return host(at.host().charAt(at.host().length() - 1) - '0');
+    Host host(Endpoint endpoint) {
+        return hosts.stream()
+                .filter(host -> host.address.equals(endpoint.host()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    Host hostNamed(String name) {
+        return hosts.stream().filter(host -> host.name.equals(name)).findFirst().orElseThrow();
     }
 
     Host host(int id) {
         return hosts.get(id - 1);
     }
 
-    void tell(Object who, String what) {
-        if (story != null) {
-            story.append("%8.1f s  %s %s%n".formatted(time.now() / 1000.0, who, what));
+    void tell(Object source, String message) {
+        if (tracing) {
+            story.append("%8.1f s  %s %s%n".formatted(time.now() / 1000.0, source, message));
         }
     }
 
-    private void begins(Fault fault) {
+    private void beginFault(Fault fault) {
         tell(fault.kind(), "begins: " + fault);
-        lasting.add(fault);
+        activeFaults.add(fault);
         faultAt = time.now();
-        apply();
+        applyFaults();
         switch (fault.kind()) {
             case PAUSE, SUSPEND -> host(fault.host()).pause(fault.lasts() * 1000L, fault.kind() == Fault.Kind.SUSPEND);
-            case STALE_LINK -> host(fault.host()).docker.links.put(++ids, time.now());
+            case STALE_LINK -> host(fault.host()).docker.links.put(++lastId, time.now());
             case GOSSIP -> host(fault.host()).docker.gossipLost = true;
             case REJOINED -> rejoinByHand(host(fault.host()).docker);
             case CONFIG -> {
-                Docker engine = host(fault.host()).docker;
-                if (raft.commits(engine)) {
-                    engine.branch.store = engine.branch.store.withConfig();
+                Docker docker = host(fault.host()).docker;
+                if (raft.commits(docker)) {
+                    docker.branch.store = docker.branch.store.withConfig();
                 }
             }
             case BY_HAND -> forceByHand(host(fault.host()).docker);
@@ -277,56 +306,55 @@ final class Simulation implements AutoCloseable {
 
     private void drainByHand(Host host) {
         Branch branch = host.docker.branch;
-        Store.Node node = branch.store.node(host.docker.nodeId);
-        if (host.docker.session
-                && branch.leader != null
-                && raft.commits(branch.leader)
-                && node != null
-                && !node.isDrained()) {
-            branch.store = branch.store.with(node.withLabel(Store.Node.OPERATOR_DRAIN, true));
+        Optional<Store.Node> activeNode = host.docker.findNodeIn(branch).filter(node -> !node.isDrained());
+        boolean canCommit = branch.leader != null && raft.commits(branch.leader);
+        if (host.docker.session && canCommit && activeNode.isPresent()) {
+            branch.store = branch.store.with(activeNode.get().withLabel(Store.Node.OPERATOR_DRAIN, true));
             branch.drained.add(host);
             data.drainedByOperator(host);
         }
     }
 
-    private void rejoinByHand(Docker engine) {
-        Branch branch = engine.branch;
-        if (engine.isLed()
-                && branch.root == null
-                && branch.leader != engine
-                && Bits.count(raft.quorum(branch)) > branch.store.quorum()) {
-            engine.leave();
-            engine.join(branch, true, branch.drained.contains(engine.host));
-            engine.standaloneAttached = true;
-            branch.store = branch.store.with(branch.store.node(engine.nodeId).withLabel(Store.Node.OWN, true));
+    private void rejoinByHand(Docker docker) {
+        Branch branch = docker.branch;
+        boolean isFollower = docker.isLed() && branch.leader != docker;
+        boolean hasSpareVote = Bits.count(raft.quorum(branch)) > branch.store.quorum();
+        if (isFollower && hasSpareVote && branch.root.isEmpty()) {
+            docker.leave();
+            docker.join(branch, /* manager= */ true, branch.drained.contains(docker.host));
+            docker.standaloneAttached = true;
+            branch.store =
+                    branch.store.with(docker.findNodeIn(branch).orElseThrow().withLabel(Store.Node.OWN, true));
         }
     }
 
-    private void forceByHand(Docker engine) {
-        if (engine.listens()
-                && networks.linked(scenario.swarm(), engine.host.id, 0)
-                && engines.stream().noneMatch(any -> any.forcing || any.leader() != null)) {
-            forces.byHand(engine.host);
-            engine.containers.forEach(task -> stoppedByHand.add(task.id()));
-            engine.force(between(1, 9), true, false);
+    private void forceByHand(Docker docker) {
+        if (docker.listens()
+                && networks.linked(scenario.swarm(), docker.host.id, Networks.WITNESS)
+                && engines.stream()
+                        .noneMatch(other -> other.forcing || other.leader().isPresent())) {
+            forces.byHand(docker.host);
+            docker.containers.forEach(task -> stoppedByHand.add(task.id()));
+            docker.force(between(1, 9), /* succeeds= */ true, /* byAgent= */ false);
         }
     }
 
-    private void ends(Fault fault) {
+    private void endFault(Fault fault) {
         tell(fault.kind(), "ends");
-        lasting.remove(fault);
-        apply();
+        activeFaults.remove(fault);
+        applyFaults();
     }
 
-    private void apply() {
+    private void applyFaults() {
         stir();
-        networks.set(lasting);
-        hosts.forEach(h -> h.set(lasting));
+        networks.set(activeFaults);
+        hosts.forEach(host -> host.set(activeFaults));
     }
 
-    private void second() {
+    /** Advances all parts of the simulation by one second, and schedules the next tick. */
+    private void tick() {
         raft.second();
-        addresses();
+        electMasters();
         forces.second();
         data.second();
         end.second();
@@ -335,11 +363,11 @@ final class Simulation implements AutoCloseable {
                 host.process.agent.second();
             }
         }
-        time.at(time.now() + 1000, this::second);
+        time.at(time.now() + 1000, this::tick);
     }
 
-    /** VRRP: whoever has heard nobody better for some time has the address. */
-    private void addresses() {
+    /** Simulates VRRP: a host takes an address when it has received no advert of a higher priority for a while. */
+    private void electMasters() {
         long now = time.now();
         for (int i = 0; i < scenario.addresses().size(); i++) {
             Scenario.Address address = scenario.addresses().get(i);
@@ -348,11 +376,11 @@ final class Simulation implements AutoCloseable {
                     host.heardAt[i] = now;
                     continue;
                 }
-                boolean up = networks.up(address.network(), host.id);
-                if (!up || hearsBetter(host, i, address)) {
+                boolean hasCarrier = networks.up(address.network(), host.id);
+                if (!hasCarrier || receivesHigherPriorityAdvert(host, i, address)) {
                     host.heardAt[i] = now;
                     host.holds &= ~Bits.of(i);
-                } else if (now - host.heardAt[i] >= TAKE_OVER || now == 0) {
+                } else if (now - host.heardAt[i] >= TAKE_OVER_DELAY || now == 0) {
                     host.holds |= Bits.of(i);
                 }
             }
@@ -362,9 +390,9 @@ final class Simulation implements AutoCloseable {
         }
     }
 
-    private boolean hearsBetter(Host host, int i, Scenario.Address address) {
+    private boolean receivesHigherPriorityAdvert(Host host, int addressIndex, Scenario.Address address) {
         for (Host other : hosts) {
-            if (Bits.has(other.holds, i)
+            if (Bits.has(other.holds, addressIndex)
                     && other.isAttended()
                     && rank(other, address) < rank(host, address)
                     && networks.hears(address.network(), other.id, host.id)) {
@@ -374,6 +402,7 @@ final class Simulation implements AutoCloseable {
         return false;
     }
 
+    /** Returns the host's position in the order of VRRP priorities, with 0 as the highest priority. */
     private int rank(Host host, Scenario.Address address) {
         return (host.id - address.first() + hosts.size()) % hosts.size();
     }

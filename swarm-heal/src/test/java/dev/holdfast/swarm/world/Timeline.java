@@ -6,29 +6,32 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Virtual time for code that waits. Only one thread runs at a time; when it waits, time jumps to what is due next. So several hosts act
- * while one of them waits for its disk, and every run of a world is the same. Times are milliseconds since the world began.
+ * A discrete-event scheduler that runs ordinary blocking code in virtual time. Each task runs on a virtual
+ * thread, but only one thread runs at any moment. When that thread sleeps, the clock jumps to the next event.
+ * Simulated hosts therefore interleave realistically, and every run is deterministic. Times are milliseconds
+ * since the start.
  */
 final class Timeline implements AutoCloseable {
 
-    /** Far longer than the work between two waits takes on a busy machine, real time. */
-    private static final Duration STUCK = Duration.ofMinutes(1);
+    /** How much real time may pass without progress in virtual time before the run counts as deadlocked. */
+    private static final Duration DEADLOCK_TIMEOUT = Duration.ofMinutes(1);
 
-    /** Whose work something is. What belongs to a paused owner is done later, what belongs to an ended one never. */
+    /** The owner of tasks. The tasks of a paused process are postponed, and those of a killed process never run. */
     static class Owner {
         private long pausedUntil;
         private boolean ended;
 
-        /** Nothing of this owner happens before then. */
         void pause(long until) {
             pausedUntil = Math.max(pausedUntil, until);
         }
 
-        /** The process is killed, wherever it is. */
+        /** Kills the process. Each of its sleeping threads throws {@link Killed} when it wakes up. */
         void end() {
             ended = true;
         }
@@ -38,7 +41,7 @@ final class Timeline implements AutoCloseable {
         }
     }
 
-    /** Ends the code of a killed process. No exception, so that nobody handles it. */
+    /** Unwinds a thread of a killed process. This is an {@link Error} so that production code does not catch it. */
     static final class Killed extends Error {
         private static final long serialVersionUID = 1L;
 
@@ -47,90 +50,99 @@ final class Timeline implements AutoCloseable {
         }
     }
 
-    /** What one thread of a process does, from its start to its end. */
+    /** The state of one task, comparable to a thread-local variable. */
     static final class Work {
-        /** Time spent on the disk. The code may hold a lock there, so it waits later: before it next looks at the world. */
+        /** Disk latency that the task must still sleep for. Sleeping during a write could hold a lock and deadlock. */
         long owed;
 
-        /** Whether it has announced a call. From then on every millisecond counts. */
+        /** Whether the task has journaled an operation. From then on, even short latencies are simulated. */
         boolean acts;
     }
 
-    /** A thread that waits for its turn. */
+    /** A handle with which a thread blocks until another thread passes control to it. */
     private static final class Waiting {
         private final Thread thread = Thread.currentThread();
-        private volatile boolean turn;
+        private volatile boolean resumed;
 
         void await() {
-            while (!turn) {
+            while (!resumed) {
                 LockSupport.park(this);
             }
-            turn = false;
+            resumed = false;
         }
 
-        /** {@return whether the turn came in time, real time} */
+        /** Returns whether the thread was resumed within the limit, measured in real time. */
         boolean awaitWithin(Duration limit) {
-            long end = System.nanoTime() + limit.toNanos();
-            while (!turn && end - System.nanoTime() > 0) {
-                LockSupport.parkNanos(this, end - System.nanoTime());
+            long deadline = System.nanoTime() + limit.toNanos();
+            while (!resumed && deadline - System.nanoTime() > 0) {
+                LockSupport.parkNanos(this, deadline - System.nanoTime());
             }
-            return turn;
+            return resumed;
         }
 
         void go() {
-            turn = true;
+            resumed = true;
             LockSupport.unpark(thread);
         }
     }
 
-    /** What is due: a thread that goes on, or work to begin. One of the two is null. */
-    private record Due(long at, long number, Owner owner, Waiting waiting, Runnable work) implements Comparable<Due> {
+    /** What happens when an event is due. */
+    private sealed interface Step {}
+
+    private record StartTask(Runnable task) implements Step {}
+
+    private record ResumeThread(Waiting thread) implements Step {}
+
+    /** An entry in the event queue. Events that are due at the same time run in the order of their sequence numbers. */
+    private record Due(long at, long number, Owner owner, Step step) implements Comparable<Due> {
         @Override
         public int compareTo(Due other) {
             return at == other.at ? Long.compare(number, other.number) : Long.compare(at, other.at);
         }
     }
 
-    private final PriorityQueue<Due> due = new PriorityQueue<>();
-    private final Owner world = new Owner();
-    /** Threads with nothing to do. */
-    private final Deque<Waiting> idle = new ArrayDeque<>();
+    private final PriorityQueue<Due> events = new PriorityQueue<>();
+    /** Owns the simulation's own events, and is never paused or killed. */
+    private final Owner simulationProcess = new Owner();
+    /** The threads that are available to run the event loop. */
+    private final Deque<Waiting> idleThreads = new ArrayDeque<>();
 
-    private final List<Waiting> all = new ArrayList<>();
+    private final List<Waiting> sleepingThreads = new ArrayList<>();
     private Work current = new Work();
-    private Waiting director;
+    private Waiting testThread;
     private Throwable failure;
     private volatile long now;
-    private long number;
+    private long nextSequence;
     private volatile boolean closed;
 
     long now() {
         return now;
     }
 
-    /** Does this then, unless its owner has ended. */
-    void at(long time, Owner owner, Runnable work) {
+    /** Schedules a task, which is skipped if its process has been killed by then. */
+    void at(long time, Owner owner, Runnable task) {
         if (!closed) {
-            due.add(new Due(Math.max(time, now), number++, owner, null, work));
+            events.add(new Due(Math.max(time, now), nextSequence++, owner, new StartTask(task)));
         }
     }
 
-    /** The same for what belongs to nobody. */
-    void at(long time, Runnable work) {
-        at(time, world, work);
+    /** Schedules a task of the simulation itself. */
+    void at(long time, Runnable task) {
+        at(time, simulationProcess, task);
     }
 
     /**
-     * Lets time pass while the condition holds. Called by the thread that made the world; what fails meanwhile is thrown here.
+     * Runs events for as long as the condition holds, and blocks the calling test thread meanwhile.
      *
-     * @param everyMillis how often the condition is asked
+     * @param intervalMillis the virtual time between evaluations of the condition
+     * @throws AssertionError if a task throws, or if the run deadlocks
      */
-    void runWhile(long everyMillis, BooleanSupplier goesOn) {
-        director = new Waiting();
-        ask(everyMillis, goesOn);
-        Thread.ofVirtual().start(this::serve);
-        for (long before = -1; !director.awaitWithin(STUCK); before = now) {
-            if (now == before) {
+    void runWhile(long intervalMillis, BooleanSupplier condition) {
+        testThread = new Waiting();
+        pollCondition(intervalMillis, condition);
+        Thread.ofVirtual().start(this::runEventLoop);
+        for (long lastProgress = -1; !testThread.awaitWithin(DEADLOCK_TIMEOUT); lastProgress = now) {
+            if (now == lastProgress) {
                 throw new AssertionError(
                         "no host goes on at %d ms: does one wait with a lock that another one needs?".formatted(now));
             }
@@ -140,105 +152,111 @@ final class Timeline implements AutoCloseable {
         }
     }
 
-    private void ask(long everyMillis, BooleanSupplier goesOn) {
-        if (goesOn.getAsBoolean()) {
-            at(now + everyMillis, () -> ask(everyMillis, goesOn));
+    private void pollCondition(long intervalMillis, BooleanSupplier condition) {
+        if (condition.getAsBoolean()) {
+            at(now + intervalMillis, () -> pollCondition(intervalMillis, condition));
         } else {
-            due.add(new Due(now, -1, world, director, null));
+            // The negative sequence number resumes the test before any other event that is due now.
+            events.add(new Due(now, -1, simulationProcess, new ResumeThread(testThread)));
         }
     }
 
-    /** The calling code waits for so long. */
+    /** Blocks the calling task for the given virtual time. */
     void pass(long millis, Owner owner) {
         if (closed || owner.ended) {
             throw new Killed();
         }
         long until = now + millis;
-        if (due.isEmpty() || due.peek().at() > until) {
+        if (events.isEmpty() || events.peek().at() > until) {
+            // No other event is due in between, so there is no need to switch threads.
             now = until;
             return;
         }
-        Waiting me = new Waiting();
-
-        due.add(new Due(until, number++, owner, me, null));
-        makeWay(me, owner);
+        Waiting self = new Waiting();
+        events.add(new Due(until, nextSequence++, owner, new ResumeThread(self)));
+        suspend(self, owner);
     }
 
-    /** Runs tasks of a worker side by side. The calling code waits until all are done, or for so long. */
-    void join(List<Runnable> tasks, Owner worker, long atMostMillis, Owner owner) {
+    /**
+     * Runs tasks concurrently, and blocks the calling task until all have finished or the timeout has expired.
+     *
+     * @param worker the process in which the tasks run
+     * @param timeoutMillis the timeout, or {@link Long#MAX_VALUE} to wait indefinitely
+     * @param owner the process of the calling task
+     */
+    void join(List<Runnable> tasks, Owner worker, long timeoutMillis, Owner owner) {
         if (closed || owner.ended) {
             throw new Killed();
         }
-        Waiting me = new Waiting();
-        int[] open = {tasks.size()};
-        Runnable goOn = () -> {
-            open[0] = -1;
-            due.add(new Due(now, number++, owner, me, null));
+        Waiting self = new Waiting();
+        AtomicInteger remaining = new AtomicInteger(tasks.size());
+        AtomicBoolean resumed = new AtomicBoolean();
+        Runnable resumeCaller = () -> {
+            if (!resumed.getAndSet(true)) {
+                events.add(new Due(now, nextSequence++, owner, new ResumeThread(self)));
+            }
         };
         for (Runnable task : tasks) {
             at(now, worker, () -> {
                 task.run();
-                if (--open[0] == 0) {
-                    goOn.run();
+                if (remaining.decrementAndGet() == 0) {
+                    resumeCaller.run();
                 }
             });
         }
-        if (atMostMillis < Long.MAX_VALUE) {
-            at(now + atMostMillis, () -> {
-                if (open[0] > 0) {
-                    goOn.run();
-                }
-            });
+        if (timeoutMillis < Long.MAX_VALUE) {
+            at(now + timeoutMillis, resumeCaller);
         }
-        makeWay(me, owner);
+        suspend(self, owner);
     }
 
-    /** {@return the work that runs now} */
+    /** Returns the context of the task that is running now. */
     Work work() {
         return current;
     }
 
-    private void makeWay(Waiting me, Owner owner) {
-        Work mine = current;
-        all.add(me);
-        Waiting next = idle.poll();
+    /** Hands the event loop to another thread, and blocks until an event resumes the calling thread. */
+    private void suspend(Waiting self, Owner owner) {
+        Work context = current;
+        sleepingThreads.add(self);
+        Waiting next = idleThreads.poll();
         if (next == null) {
-            Thread.ofVirtual().start(this::serve);
+            Thread.ofVirtual().start(this::runEventLoop);
         } else {
             next.go();
         }
-        me.await();
+        self.await();
         if (closed) {
             throw new Killed();
         }
-        all.remove(me);
-        current = mine;
+        sleepingThreads.remove(self);
+        current = context;
 
         if (owner.ended) {
             throw new Killed();
         }
     }
 
-    /** What every other thread does: whatever is due next, until the turn goes to a thread that waits. */
-    private void serve() {
-        Waiting me = new Waiting();
+    /** Runs due events on the current thread. After resuming a sleeping thread, this thread becomes idle. */
+    private void runEventLoop() {
+        Waiting self = new Waiting();
         while (!closed) {
-            Due next = due.remove();
+            Due next = events.remove();
             if (next.owner().pausedUntil > next.at()) {
-                due.add(new Due(next.owner().pausedUntil, next.number(), next.owner(), next.waiting(), next.work()));
+                events.add(new Due(next.owner().pausedUntil, next.number(), next.owner(), next.step()));
                 continue;
             }
             now = next.at();
-            if (next.waiting() != null) {
-                idle.push(me);
-                next.waiting().go();
-                me.await();
-            } else if (!next.owner().ended) {
+            if (next.step() instanceof ResumeThread(Waiting sleeper)) {
+                idleThreads.push(self);
+                sleeper.go();
+                self.await();
+            } else if (next.step() instanceof StartTask(Runnable task) && !next.owner().ended) {
                 try {
                     current = new Work();
-                    next.work().run();
+                    task.run();
                 } catch (Killed e) {
-                    // As it should be.
+                    // The task's process was killed, which is a normal way for a task to end.
                 } catch (Throwable e) {
                     fail(e);
                     return;
@@ -250,15 +268,15 @@ final class Timeline implements AutoCloseable {
     private void fail(Throwable e) {
         if (!closed) {
             failure = e;
-            director.go();
+            testThread.go();
         }
     }
 
-    /** Ends every thread. */
+    /** Releases all threads, so that they terminate. */
     @Override
     public void close() {
         closed = true;
-        all.forEach(Waiting::go);
-        idle.forEach(Waiting::go);
+        sleepingThreads.forEach(Waiting::go);
+        idleThreads.forEach(Waiting::go);
     }
 }

@@ -6,100 +6,106 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Plays many worlds and sums them up. */
+/**
+ * Runs {@link Simulation}s for the tests. The static methods run one scenario or a range of seeds, and an
+ * instance holds the statistics of such a range.
+ */
 final class Worlds {
 
-    /** For how long the healer waits for the others while every service runs, seconds. */
+    /** How long an agent waits for the lost managers while every service is running. */
     static final int PATIENCE = Integer.getInteger("holdfast.simulation.patience", 600);
 
-    private static final int PROGRESS_EVERY = 1000;
+    private static final int PROGRESS_INTERVAL = 1000;
 
-    /** A large world has thousands of smaller ones to try. */
-    private static final Duration SHRINK_FOR = Duration.ofMinutes(1);
+    /** Limits shrinking, because a large scenario has thousands of smaller variants. */
+    private static final Duration SHRINK_TIMEOUT = Duration.ofMinutes(1);
 
     final Map<Action, Integer> calls = new EnumMap<>(Action.class);
     final Map<Excuse, Integer> excuses = new EnumMap<>(Excuse.class);
     final List<Scenario> harmed = new ArrayList<>();
-    private final long begun = System.nanoTime();
-    private int played;
-    private long seconds;
+    private final long startNanos = System.nanoTime();
+    private int completedRuns;
+    private long simulatedSeconds;
     private long rounds;
 
     private Worlds() {
-        Stream.of(Excuse.values()).forEach(excuse -> excuses.put(excuse, 0));
+        Stream.of(Excuse.values()).forEach(exemption -> excuses.put(exemption, 0));
     }
 
-    /** Plays the worlds of some seeds. Prints its progress, and each seed that comes to harm. */
-    static Worlds play(long first, int count, LongFunction<Scenario> scenarios, HealerOnHost.Setup agents) {
-        Worlds all = new Worlds();
-        for (long seed = first; seed < first + count; seed++) {
-            try (Simulation world = new Simulation(scenarios.apply(seed), agents, PATIENCE, false)) {
-                Harm harm = world.play();
-                all.add(world);
-                if (harm != null) {
-                    all.harmed.add(world.scenario);
-                    System.out.printf("seed %d: %s%n", seed, harm);
+    /** Runs the scenarios of consecutive seeds, and prints the progress and every failing seed. */
+    static Worlds play(long firstSeed, int count, LongFunction<Scenario> scenarios, HealerOnHost.Setup agents) {
+        Worlds runner = new Worlds();
+        for (long seed = firstSeed; seed < firstSeed + count; seed++) {
+            try (Simulation simulation =
+                    new Simulation(scenarios.apply(seed), agents, PATIENCE, /* tracing= */ false)) {
+                Optional<Harm> violation = simulation.play();
+                runner.add(simulation);
+                if (violation.isPresent()) {
+                    runner.harmed.add(simulation.scenario);
+                    System.out.printf("seed %d: %s%n", seed, violation.get());
                 }
             }
-            if (all.played % PROGRESS_EVERY == 0 || all.played == count) {
-                System.out.println(all);
+            if (runner.completedRuns % PROGRESS_INTERVAL == 0 || runner.completedRuns == count) {
+                System.out.println(runner);
             }
         }
-        return all;
+        return runner;
     }
 
-    private void add(Simulation world) {
-        played++;
-        seconds += world.seconds();
-        rounds += world.rounds;
-        world.calls.counts.forEach((action, count) -> calls.merge(action, count, Integer::sum));
-        world.excuses().forEach(excuse -> excuses.merge(excuse, 1, Integer::sum));
+    private void add(Simulation simulation) {
+        completedRuns++;
+        simulatedSeconds += simulation.seconds();
+        rounds += simulation.rounds;
+        simulation.calls.counts.forEach((action, count) -> calls.merge(action, count, Integer::sum));
+        simulation.excuses().forEach(exemption -> excuses.merge(exemption, 1, Integer::sum));
     }
 
-    /** {@return the kind of harm that one world comes to; null if none} */
-    static Harm.Kind harm(Scenario scenario, Agent.Starter agents) {
-        try (Simulation world = new Simulation(scenario, agents, PATIENCE, false)) {
-            Harm harm = world.play();
-            return harm == null ? null : harm.kind();
+    /** Runs the scenario, and returns the kind of its first violation that has no exemption. */
+    static Optional<Harm.Kind> harm(Scenario scenario, Agent.Starter agents) {
+        try (Simulation simulation = new Simulation(scenario, agents, PATIENCE, /* tracing= */ false)) {
+            return simulation.play().map(Harm::kind);
         }
     }
 
-    /** {@return the kinds of all harms in one world, also of those with an excuse} */
+    /** Runs the scenario, and returns the kinds of all its violations, including exempt ones. */
     static Set<Harm.Kind> damage(Scenario scenario, Agent.Starter agents) {
-        try (Simulation world = new Simulation(scenario, agents, PATIENCE, false)) {
-            var _ = world.play();
-            return world.damage();
+        try (Simulation simulation = new Simulation(scenario, agents, PATIENCE, /* tracing= */ false)) {
+            var _ = simulation.play();
+            return simulation.damage();
         }
     }
 
-    /** {@return the smallest world with the same harm, and its story} */
+    /** Shrinks a failing scenario while it shows the same kind of violation, and returns the trace of the result. */
     static String explain(Scenario scenario, Agent.Starter agents) {
-        Harm.Kind harm = harm(scenario, agents);
-        long end = System.nanoTime() + SHRINK_FOR.toNanos();
-        return story(
-                Shrinker.shrink(scenario, smaller -> end - System.nanoTime() > 0 && harm(smaller, agents) == harm),
-                agents);
+        Optional<Harm.Kind> violation = harm(scenario, agents);
+        long deadline = System.nanoTime() + SHRINK_TIMEOUT.toNanos();
+        Predicate<Scenario> failsAlike = candidate ->
+                deadline - System.nanoTime() > 0 && harm(candidate, agents).equals(violation);
+        return story(Shrinker.shrink(scenario, failsAlike), agents);
     }
 
+    /** Runs the scenario, and returns its text followed by the trace of the run. */
     static String story(Scenario scenario, Agent.Starter agents) {
-        try (Simulation world = new Simulation(scenario, agents, PATIENCE, true)) {
-            world.play();
-            return scenario + "\n\n" + world.story();
+        try (Simulation simulation = new Simulation(scenario, agents, PATIENCE, /* tracing= */ true)) {
+            simulation.play();
+            return scenario + "\n\n" + simulation.story();
         }
     }
 
     @Override
     public String toString() {
-        return "%d worlds in %d s, %d harmed; %d simulated hours, %d rounds; calls %s; excused %s"
+        return "%d scenarios in %d s, %d failed; %d simulated hours, %d rounds; actions %s; exemptions %s"
                 .formatted(
-                        played,
-                        Duration.ofNanos(System.nanoTime() - begun).toSeconds(),
+                        completedRuns,
+                        Duration.ofNanos(System.nanoTime() - startNanos).toSeconds(),
                         harmed.size(),
-                        seconds / 3600,
+                        simulatedSeconds / 3600,
                         rounds,
                         calls,
                         excuses);

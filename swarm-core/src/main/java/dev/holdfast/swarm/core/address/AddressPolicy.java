@@ -31,141 +31,179 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** From the world to what each instance tracks. It changes nothing in Docker, so it needs no gate, no manager and no quorum. */
+/**
+ * Rates how well this host can serve each virtual address, so that VRRP moves an address to a host where clients
+ * get an answer. The rating depends on the containers that claim the address ({@link Claims}), on the overlay
+ * networks, and on the published ports ({@link PublishedPorts}).
+ *
+ * <p>The reconciler evaluates the policy in every round. The policy changes nothing in Docker, so it also works
+ * on workers and without a quorum.
+ */
 public final class AddressPolicy {
-    /** How long the holder waits for the last container to be replaced. A new election would cost three more seconds. */
-    private static final Duration REPLACEMENT = Duration.ofSeconds(5);
-    /** Time for a hand-over, and for the reports that show it. */
-    private static final Duration BETWEEN_HAND_OVERS = Duration.ofSeconds(5);
+    /**
+     * How long the MASTER keeps an address while the last container for that address is being replaced. Releasing
+     * the address would add three seconds for a new election.
+     */
+    private static final Duration REPLACEMENT_TIMEOUT = Duration.ofSeconds(5);
+    /** Minimum time between hand-overs, long enough for a hand-over to show up in the peers' reports. */
+    private static final Duration HAND_OVER_INTERVAL = Duration.ofSeconds(5);
 
-    private static final Duration AFTER_NODE_EVENT = Duration.ofSeconds(10);
+    /** How long Docker is polled more often after a node event. */
+    private static final Duration FAST_POLL_WINDOW = Duration.ofSeconds(10);
+
+    private static final Duration FAST_POLL_INTERVAL = Duration.ofSeconds(2);
 
     private final World world;
     private final Claims claims;
     private final PublishedPorts ports;
-    private final Map<String, Serving> others;
+    private final Map<String, Serving> peers;
 
     private AddressPolicy(World world) {
         this.world = world;
-        this.others = others(world);
-        this.claims = new Claims(world, others);
-        this.ports = new PublishedPorts(world, others);
+        this.peers = others(world);
+        this.claims = new Claims(world, peers);
+        this.ports = new PublishedPorts(world, peers);
     }
 
-    /** {@return the standings and the report of this round} */
+    /** Returns this host's rating for each address, and the report to send to its peers. */
     public static Following follow(World world) {
         return world.following().self().isEmpty() ? world.following() : new AddressPolicy(world).follow();
     }
 
-    /** {@return what {@link #follow} must know} */
+    /** Returns the queries whose results {@link #follow} depends on. */
     public static List<Need> needs(World world) {
         if (world.following().self().isEmpty()) {
             return List.of();
         }
-        List<Need> needs = new ArrayList<>(Claims.needs(world));
-        PublishedPorts.need(world, others(world)).ifPresent(needs::add);
-        // track.swarm counts polls, and must soon have enough of them after a drain.
-        if (Claims.changed(world, Question.Change.NODE, AFTER_NODE_EVENT)) {
-            needs.add(new Need(new Question.Poll(), Duration.ofSeconds(2)));
+        List<Need> requests = new ArrayList<>(Claims.needs(world));
+        PublishedPorts.need(world, others(world)).ifPresent(requests::add);
+        // The track.swarm check changes state after a number of polls, so faster polling detects a drain sooner.
+        if (Claims.changed(world, Question.Change.NODE, FAST_POLL_WINDOW)) {
+            requests.add(new Need(new Question.Poll(), FAST_POLL_INTERVAL));
         }
-        return List.copyOf(needs);
+        return List.copyOf(requests);
     }
 
-    /** {@return what the other agents say now, by name} */
+    /** Returns the address reports of the peers that are currently reachable, by agent name. */
     static SortedMap<String, Serving> others(World world) {
-        SortedMap<String, Serving> others = new TreeMap<>();
-        for (Hosts.Host host : world.hosts().all()) {
-            if (host.left() == null && host.heard().isWithin(Hosts.PRESENT, world.now())) {
-                others.put(host.name(), host.report().serving());
+        SortedMap<String, Serving> peers = new TreeMap<>();
+        for (Hosts.Host peer : world.hosts().all()) {
+            if (peer.left() == null && peer.heard().isWithin(Hosts.PRESENT, world.now())) {
+                peers.put(peer.name(), peer.report().serving());
             }
         }
-        return others;
+        return peers;
     }
 
     private Following follow() {
-        Following before = world.following();
-        Map<String, Standing> standings = new HashMap<>();
-        List<Claim> own = new ArrayList<>();
-        for (Router router : before.routers()) {
-            Standing last = before.standings()
+        Following previous = world.following();
+        Map<String, Standing> ratings = new HashMap<>();
+        List<Claim> localClaims = new ArrayList<>();
+        for (Router router : previous.routers()) {
+            Standing previousRating = previous.standings()
                     .getOrDefault(
                             router.address(),
                             new Standing(Fitness.UNPROVEN, "", null, null, PublishedPorts.unknown(world.now())));
-            Timed<String> owner = claims.owner(router, last.owner());
-            own.addAll(claims.here(router, owner));
-            standings.put(router.address(), standing(router, owner, last));
+            Timed<String> owner = claims.owner(router, previousRating.owner());
+            localClaims.addAll(claims.here(router, owner));
+            ratings.put(router.address(), rate(router, owner, previousRating));
         }
         return new Following(
-                before.self(),
-                before.routers(),
+                previous.self(),
+                previous.routers(),
                 claims.containers(),
                 ports.everywhere(),
-                Map.copyOf(standings),
-                new Serving(before.routers(), own, PublishedPorts.byLeader(world), ports.ownSightings()));
+                Map.copyOf(ratings),
+                new Serving(previous.routers(), localClaims, PublishedPorts.byLeader(world), ports.ownSightings()));
     }
 
-    private record Verdict(Fitness fitness, String why, boolean handOver) {}
+    /**
+     * The rating of this host for one address.
+     *
+     * @param explanation the cause of the rating, for users
+     * @param handOver whether this host should hand the address over if it is the MASTER
+     */
+    private record Verdict(Fitness fitness, String explanation, boolean handOver) {}
 
-    private Standing standing(Router router, @Nullable Timed<String> owner, Standing last) {
-        List<Claim> here =
+    private Standing rate(Router router, @Nullable Timed<String> owner, Standing previousRating) {
+        List<Claim> ownerClaims =
                 claims.here(router, owner).stream().filter(Claim::owns).toList();
-        State state = Serving.bestState(here.stream());
-        List<Integer> claimed = Serving.limited(here.stream().flatMap(claim -> claim.ports().stream()));
-        Lag lag = ports.lag(router, owner == null ? ports.everywhere() : claimed, state, last.lag());
-        Verdict verdict = byContainers(router, state, claimed, owner, last)
-                .or(() -> byOverlay(router))
-                .orElseGet(() -> byPorts(router, lag));
+        State state = Serving.bestState(ownerClaims.stream());
+        List<Integer> claimedPorts = Serving.limited(ownerClaims.stream().flatMap(claim -> claim.ports().stream()));
+        Lag comparison =
+                ports.lag(router, owner == null ? ports.everywhere() : claimedPorts, state, previousRating.lag());
+        Verdict verdict = rateByContainers(router, state, claimedPorts, owner, previousRating)
+                .or(() -> rateByOverlay(router))
+                .orElseGet(() -> rateByPorts(router, comparison));
         Moment now = world.now();
-        boolean changed = verdict.fitness() != last.fitness();
-        boolean handsOver = verdict.handOver()
-                && router.part() == Part.HOLDS
-                && (changed || last.handOver() == null || !last.handOver().isWithin(BETWEEN_HAND_OVERS, now));
-        return new Standing(verdict.fitness(), verdict.why(), handsOver ? now : last.handOver(), owner, lag);
+        boolean fitnessChanged = verdict.fitness() != previousRating.fitness();
+        boolean handedOverRecently =
+                previousRating.handOver() != null && previousRating.handOver().isWithin(HAND_OVER_INTERVAL, now);
+        boolean handsOver =
+                verdict.handOver() && router.part() == Part.HOLDS && (fitnessChanged || !handedOverRecently);
+        return new Standing(
+                verdict.fitness(),
+                verdict.explanation(),
+                handsOver ? now : previousRating.handOver(),
+                owner,
+                comparison);
     }
 
-    /** A container that is not ready gives way only to a better one. Returns empty if the ports decide. */
-    private Optional<Verdict> byContainers(
-            Router router, State state, List<Integer> claimed, @Nullable Timed<String> owner, Standing last) {
+    /**
+     * Rates this host by the state of its container. A container that runs but is not ready loses the address only
+     * to a better container. Returns empty if the container gives no reason to lower the rating.
+     */
+    private Optional<Verdict> rateByContainers(
+            Router router,
+            State state,
+            List<Integer> claimedPorts,
+            @Nullable Timed<String> owner,
+            Standing previousRating) {
         if (router.kind() == Kind.CONFIGURED || state == State.READY) {
             return Optional.empty();
         }
         if (router.kind() != Kind.SHARED) {
-            // A hand-over also finds a successor whose reports do not arrive.
-            Verdict lastResort = new Verdict(Fitness.OUTDONE, describe(state), last.fitness() == Fitness.FIT);
+            // Request a hand-over, because VRRP can find a successor even if no peer report arrives.
+            Verdict lastResort = new Verdict(Fitness.OUTDONE, describe(state), previousRating.fitness() == Fitness.FIT);
             if (state == State.DOWN) {
-                return Optional.of(
-                        awaitsReplacement(router, owner)
-                                ? lastResort
-                                : new Verdict(Fitness.UNFIT, describe(state), false));
+                if (awaitsReplacement(router, owner)) {
+                    return Optional.of(lastResort);
+                }
+                return Optional.of(new Verdict(Fitness.UNFIT, describe(state), false));
             }
-            if (others.isEmpty()) {
+            if (peers.isEmpty()) {
                 return Optional.of(lastResort);
             }
         }
-        boolean betterElsewhere = others.values().stream()
-                .anyMatch(host -> host.state(router.address()).isBetterThan(state)
-                        && host.part(router.address()).counts()
-                        && !ports.beats(host, router, claimed));
-        return betterElsewhere && world.answer(new Question.Claimants()).isPresent()
-                ? Optional.of(new Verdict(Fitness.OUTDONE, describe(state), true))
-                : Optional.empty();
+        boolean betterElsewhere = peers.values().stream()
+                .anyMatch(peer -> peer.state(router.address()).isBetterThan(state)
+                        && peer.part(router.address()).counts()
+                        && !ports.beats(peer, router, claimedPorts));
+        if (betterElsewhere && world.answer(new Question.Claimants()).isPresent()) {
+            return Optional.of(new Verdict(Fitness.OUTDONE, describe(state), true));
+        }
+        return Optional.empty();
     }
 
-    /** A proxy on a node that a force has cut off still accepts connections, but reaches none of the services that the heal brings back. */
-    private Optional<Verdict> byOverlay(Router router) {
-        List<Integer> counted = Objects.requireNonNullElse(ports.everywhere(), List.of());
+    /**
+     * Lowers the rating of a node that a forced new cluster has cut off from the overlay networks. A proxy on such a
+     * node still accepts connections, but cannot reach the restarted services.
+     */
+    private Optional<Verdict> rateByOverlay(Router router) {
+        List<Integer> clusterPorts = Objects.requireNonNullElse(ports.everywhere(), List.of());
         return RejoinGossip.unreachedHealer(world)
                 .map(AgentReport::serving)
-                .filter(_ -> router.kind() == Kind.CONFIGURED && !counted.isEmpty())
-                .filter(healer -> healer.part(router.address()) != Part.OUT && !ports.beats(healer, router, counted))
+                .filter(_ -> router.kind() == Kind.CONFIGURED && !clusterPorts.isEmpty())
+                .filter(healer ->
+                        healer.part(router.address()) != Part.OUT && !ports.beats(healer, router, clusterPorts))
                 .map(_ -> new Verdict(Fitness.OUTDONE, "a heal has cut it off from the overlay networks", true));
     }
 
     private boolean awaitsReplacement(Router router, @Nullable Timed<String> owner) {
         return router.part() == Part.HOLDS
                 && owner != null
-                && owner.seen().isWithin(REPLACEMENT, world.now())
-                && others.values().stream().allMatch(host -> host.part(router.address()) == Part.OUT);
+                && owner.seen().isWithin(REPLACEMENT_TIMEOUT, world.now())
+                && peers.values().stream().allMatch(peer -> peer.part(router.address()) == Part.OUT);
     }
 
     private static String describe(State state) {
@@ -179,16 +217,19 @@ public final class AddressPolicy {
         };
     }
 
-    private static Verdict byPorts(Router router, Lag lag) {
-        if (!lag.missing().isEmpty()) {
+    private static Verdict rateByPorts(Router router, Lag comparison) {
+        if (!comparison.missing().isEmpty()) {
             return new Verdict(
                     Fitness.OUTDONE,
                     "the other hosts get no answer at "
-                            + lag.missing().stream().map(port -> "port " + port).collect(Collectors.joining(", ")),
-                    lag.latest() == Comparison.BEHIND);
+                            + comparison.missing().stream()
+                                    .map(port -> "port " + port)
+                                    .collect(Collectors.joining(", ")),
+                    comparison.latest() == Comparison.BEHIND);
         }
-        return lag.proven() || router.kind() == Kind.SERVICE
-                ? new Verdict(Fitness.FIT, "it can serve", false)
-                : new Verdict(Fitness.UNPROVEN, "its ports have not answered yet", false);
+        if (comparison.proven() || router.kind() == Kind.SERVICE) {
+            return new Verdict(Fitness.FIT, "it can serve", false);
+        }
+        return new Verdict(Fitness.UNPROVEN, "its ports have not answered yet", false);
     }
 }

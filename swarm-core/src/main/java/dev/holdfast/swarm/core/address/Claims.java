@@ -30,184 +30,221 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Which containers want an address, which of them are ready, and whose address it is. */
+/**
+ * Works out, for one round of {@link AddressPolicy}, which local containers claim a virtual address and how
+ * ready they are. A container claims an address with the label {@code holdfast.address}. If several services
+ * claim the same address, one of them is chosen as the owner, and only the owner's containers count.
+ */
 final class Claims {
-    /** A second service must not get the address while the first one restarts. */
-    private static final Duration OWNER_STAYS = Duration.ofSeconds(30);
-    /** Events tell of every change. This is the safety net. */
-    private static final Duration SELDOM = Duration.ofSeconds(40);
+    /**
+     * How long an owner without containers keeps its address, so that another service cannot take it during a
+     * restart.
+     */
+    private static final Duration OWNER_GRACE_PERIOD = Duration.ofSeconds(30);
+    /** Docker's events trigger a poll on every change, so this interval only covers missed events. */
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(40);
 
-    private static final Duration ANSWER_TIME = Duration.ofMillis(1500);
-    private static final Duration AGAIN = Duration.ofSeconds(5);
-    /** A task on an overlay network gets its signal two seconds after the leader has decided. No event tells of that decision. */
-    private static final Duration CLOSELY = Duration.ofMillis(400);
-    /** An event may come before the lists show its effect. */
-    private static final Duration AFTER_EVENT = Duration.ofSeconds(3);
-    /** An update that has stopped half-way never ends. */
-    private static final Duration LONGEST_UPDATE = Duration.ofMinutes(15);
+    /** How long after the end of the event stream an unanswered request counts as a restart of Docker. */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(1500);
+
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
+    /**
+     * Poll interval while tasks are changing. A task on an overlay network gets its stop signal two seconds after
+     * the leader has decided to stop it, and Docker emits no event for that decision.
+     */
+    private static final Duration FAST_POLL_INTERVAL = Duration.ofMillis(400);
+    /** How long fast polling lasts after an event, which may arrive before the API shows the change. */
+    private static final Duration FAST_POLL_WINDOW = Duration.ofSeconds(3);
+    /** Limits fast polling during a service update, because an update that is stuck never ends. */
+    private static final Duration MAX_UPDATE_DURATION = Duration.ofMinutes(15);
 
     private final World world;
-    private final Map<String, Serving> others;
+    private final Map<String, Serving> peers;
     private final List<Claimant> containers;
-    private final boolean engineAnswers;
-    private final Set<String> ending = new HashSet<>();
+    private final boolean dockerResponds;
+    private final Set<String> stoppingTasks = new HashSet<>();
 
-    Claims(World world, Map<String, Serving> others) {
+    Claims(World world, Map<String, Serving> peers) {
         this.world = world;
-        this.others = others;
+        this.peers = peers;
         Optional<List<Claimant>> listed = world.value(new Question.Claimants());
         this.containers = listed.orElse(world.following().containers());
-        this.engineAnswers = listed.isPresent() && !isRestarting(world);
-        endingTasks(world).forEach(task -> ending.add(task.id()));
-        for (Timed<Observation.Requested> told : world.role().requests()) {
-            if (told.value().request() instanceof PeerRequest.TasksEnd(List<String> tasks)) {
-                ending.addAll(tasks);
+        this.dockerResponds = listed.isPresent() && !isRestarting(world);
+        findStoppingTasks(world).forEach(task -> stoppingTasks.add(task.id()));
+        for (Timed<Observation.Requested> received : world.role().requests()) {
+            if (received.value().request() instanceof PeerRequest.TasksEnd(List<String> tasks)) {
+                stoppingTasks.addAll(tasks);
             }
         }
     }
 
-    /** Behind docker.socket, a request to an engine that restarts does not fail. It waits, and only the end of the events tells. */
+    /**
+     * Returns whether Docker appears to be restarting. With socket activation, a request during a restart blocks
+     * instead of failing, so the only sign is that the event stream has ended and no later request was answered.
+     */
     private static boolean isRestarting(World world) {
-        Moment ended = world.answers().changes().get(Question.Change.ENGINE);
-        return ended != null
-                && !ended.isWithin(ANSWER_TIME, world.now())
+        Moment eventStreamEnd = world.answers().changes().get(Question.Change.ENGINE);
+        return eventStreamEnd != null
+                && !eventStreamEnd.isWithin(RESPONSE_TIMEOUT, world.now())
                 && world.answers()
                         .to(new Question.Claimants())
-                        .filter(last -> last.asked().isBefore(ended))
+                        .filter(lastResult -> lastResult.asked().isBefore(eventStreamEnd))
                         .isPresent();
     }
 
+    /** Returns the queries that keep the claims current, and the messages that warn peers of stopping tasks. */
     static List<Need> needs(World world) {
-        Question.Claimants containers = new Question.Claimants();
         if (world.following().routers().stream().allMatch(router -> router.kind() == Kind.CONFIGURED)) {
-            return List.of(new Need(containers, SELDOM));
+            return List.of(new Need(new Question.Claimants(), IDLE_POLL_INTERVAL));
         }
-        List<Need> needs = new ArrayList<>();
-        needs.add(new Need(
-                containers,
-                changed(world, Question.Change.CONTAINER, AFTER_EVENT)
-                        ? CLOSELY
-                        : world.value(containers).isEmpty() ? AGAIN : SELDOM));
-        boolean event = changed(world, Question.Change.SERVICE, AFTER_EVENT)
-                || changed(world, Question.Change.NODE, AFTER_EVENT);
-        if (services(world)
-                .anyMatch(service -> service.claim().isPresent()
-                        && (event
-                                || (service.changing() && changed(world, Question.Change.SERVICE, LONGEST_UPDATE))))) {
-            // A large Swarm takes long to list.
-            world.answers()
-                    .to(new Question.Services())
-                    .ifPresent(last -> needs.add(new Need(
-                            new Question.Services(), CLOSELY.plus(last.seen().since(last.asked())))));
+        List<Need> requests = new ArrayList<>();
+        requests.add(new Need(new Question.Claimants(), containerPollInterval(world)));
+        if (mayBeStoppingTasks(world)) {
+            world.answers().to(new Question.Services()).ifPresent(lastResult -> {
+                // Listing a large Swarm is slow, so the interval grows with the duration of the last request.
+                Duration latency = lastResult.seen().since(lastResult.asked());
+                requests.add(new Need(new Question.Services(), FAST_POLL_INTERVAL.plus(latency)));
+            });
         }
-        // A worker can't ask the leader.
-        List<SwarmTask> ending = endingTasks(world);
+        requests.addAll(stopNotifications(world));
+        return List.copyOf(requests);
+    }
+
+    private static Duration containerPollInterval(World world) {
+        if (changed(world, Question.Change.CONTAINER, FAST_POLL_WINDOW)) {
+            return FAST_POLL_INTERVAL;
+        }
+        return world.value(new Question.Claimants()).isEmpty() ? RETRY_INTERVAL : IDLE_POLL_INTERVAL;
+    }
+
+    /** Returns whether the leader may be about to stop tasks of a service that claims an address. */
+    private static boolean mayBeStoppingTasks(World world) {
+        boolean recentEvent = changed(world, Question.Change.SERVICE, FAST_POLL_WINDOW)
+                || changed(world, Question.Change.NODE, FAST_POLL_WINDOW);
+        boolean recentUpdate = changed(world, Question.Change.SERVICE, MAX_UPDATE_DURATION);
+        return services(world)
+                .filter(service -> service.claim().isPresent())
+                .anyMatch(service -> recentEvent || (service.changing() && recentUpdate));
+    }
+
+    /** Returns a message for each peer whose tasks are about to stop, because a worker cannot list tasks itself. */
+    private static List<Need> stopNotifications(World world) {
+        List<Need> requests = new ArrayList<>();
+        List<SwarmTask> stoppingTasks = findStoppingTasks(world);
         for (AgentReport agent : world.heard(Hosts.PRESENT)) {
-            List<String> there = ending.stream()
+            List<String> taskIds = stoppingTasks.stream()
                     .filter(task -> task.nodeId().equals(agent.nodeId()))
                     .map(SwarmTask::id)
                     .sorted()
                     .limit(Serving.MAX_ADDRESSES)
                     .toList();
-            if (!there.isEmpty()) {
-                needs.add(new Need(new Question.Ask(agent.agent(), new PeerRequest.TasksEnd(there)), AGAIN));
+            if (!taskIds.isEmpty()) {
+                requests.add(
+                        new Need(new Question.Ask(agent.agent(), new PeerRequest.TasksEnd(taskIds)), RETRY_INTERVAL));
             }
         }
-        return List.copyOf(needs);
+        return requests;
     }
 
     static boolean changed(World world, Question.Change change, Duration within) {
-        Moment at = world.answers().changes().get(change);
-        return at != null && at.isWithin(within, world.now());
+        Moment eventTime = world.answers().changes().get(change);
+        return eventTime != null && eventTime.isWithin(within, world.now());
     }
 
-    /** {@return the services; none unless this is a manager with a leader} */
+    /** Returns the Swarm's services. The stream is empty unless this node is a manager with a leader. */
     static Stream<SwarmService> services(World world) {
-        return world.workload().stream().flatMap(all -> all.services().stream());
+        return world.workload().stream().flatMap(workload -> workload.services().stream());
     }
 
-    private static List<SwarmTask> endingTasks(World world) {
-        Set<String> claiming = services(world)
+    /** Returns the running tasks that claim an address and that the leader has decided to stop. */
+    private static List<SwarmTask> findStoppingTasks(World world) {
+        Set<String> claimingServiceIds = services(world)
                 .filter(service -> service.claim().isPresent())
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
-        return claiming.isEmpty()
-                ? List.of()
-                : world.workload().orElseThrow().tasks().stream()
-                        .filter(task -> claiming.contains(task.serviceId())
-                                && task.state().equals("running")
-                                && !task.isWanted())
-                        // A node that this leader does not hear gets no order to stop.
-                        .filter(task -> world.nodes().stream()
-                                .anyMatch(node -> node.isReady() && node.id().equals(task.nodeId())))
-                        .toList();
+        if (claimingServiceIds.isEmpty()) {
+            return List.of();
+        }
+        return world.workload().orElseThrow().tasks().stream()
+                .filter(task -> claimingServiceIds.contains(task.serviceId())
+                        && task.state().equals("running")
+                        && !task.isWanted())
+                // A node that is not connected to this leader never receives the request to stop.
+                .filter(task -> world.nodes().stream()
+                        .anyMatch(node -> node.isReady() && node.id().equals(task.nodeId())))
+                .toList();
     }
 
     List<Claimant> containers() {
         return containers;
     }
 
-    /** {@return the claims of this host's containers} */
+    /** Returns the claims of this host's containers on the router's address. */
     List<Claim> here(Router router, @Nullable Timed<String> owner) {
-        return wanting(router)
+        return claimingContainers(router)
                 .map(container -> new Claim(
                         router.address(),
                         container.service(),
                         !container.taskId().isEmpty(),
-                        owns(container, owner),
-                        state(container, router),
+                        belongsToOwner(container, owner),
+                        effectiveState(container, router),
                         container.created(),
                         container.probedPorts()))
                 .toList();
     }
 
-    private Claimant.State state(Claimant container, Router router) {
+    private Claimant.State effectiveState(Claimant container, Router router) {
         if (container.mainPortMissingAt(InetAddress.ofLiteral(router.address())).isPresent()) {
             return Claimant.State.MISBOUND;
         }
-        return engineAnswers && !ending.contains(container.taskId())
-                ? container.state()
-                : container.state().atBest(Claimant.State.STOPPING);
+        boolean stopping = !dockerResponds || stoppingTasks.contains(container.taskId());
+        return stopping ? container.state().atBest(Claimant.State.STOPPING) : container.state();
     }
 
-    private Stream<Claimant> wanting(Router router) {
+    private Stream<Claimant> claimingContainers(Router router) {
+        if (router.kind() == Kind.CONFIGURED) {
+            return Stream.empty();
+        }
         return containers.stream()
-                .filter(container -> router.kind() != Kind.CONFIGURED
-                        && Claimant.addressesIn(container.label()).contains(router.address())
-                        && !container.inherited()
-                        && container.state() != Claimant.State.DOWN
-                        && container.isReachableAt(InetAddress.ofLiteral(router.address())));
+                .filter(container -> Claimant.addressesIn(container.label()).contains(router.address()))
+                .filter(container -> !container.inherited() && container.state() != Claimant.State.DOWN)
+                .filter(container -> container.isReachableAt(InetAddress.ofLiteral(router.address())));
     }
 
-    private static boolean owns(Claimant container, @Nullable Timed<String> owner) {
+    private static boolean belongsToOwner(Claimant container, @Nullable Timed<String> owner) {
         return owner != null && owner.value().equals(container.taskId().isEmpty() ? "" : container.service());
     }
 
-    /** {@return the party that the holder serves, else the one before, else the one with the oldest container} */
+    /**
+     * Chooses the service that owns the router's address. In order of preference, the owner is the service that
+     * another host already serves as MASTER, the previous owner, or the service with the oldest container.
+     */
     @Nullable
-    Timed<String> owner(Router router, @Nullable Timed<String> before) {
+    Timed<String> owner(Router router, @Nullable Timed<String> previousOwner) {
         if (router.kind() == Kind.CONFIGURED) {
             return null;
         }
-        List<Claim> all = new ArrayList<>(here(router, before));
-        for (Serving host : others.values()) {
-            for (Claim claim : host.claims()) {
+        List<Claim> claims = new ArrayList<>(here(router, previousOwner));
+        for (Serving peer : peers.values()) {
+            for (Claim claim : peer.claims()) {
                 if (claim.address().equals(router.address())) {
-                    if (claim.owns() && host.part(router.address()) == Part.HOLDS && router.part() != Part.HOLDS) {
+                    if (claim.owns() && peer.part(router.address()) == Part.HOLDS && router.part() != Part.HOLDS) {
                         return Timed.at(world.now(), claim.party());
                     }
-                    all.add(claim);
+                    claims.add(claim);
                 }
             }
         }
-        if (before != null && all.stream().anyMatch(claim -> claim.party().equals(before.value()))) {
-            return Timed.at(world.now(), before.value());
+        if (previousOwner != null
+                && claims.stream().anyMatch(claim -> claim.party().equals(previousOwner.value()))) {
+            return Timed.at(world.now(), previousOwner.value());
         }
-        return before != null && before.seen().isWithin(OWNER_STAYS, world.now())
-                ? before
-                : all.stream()
-                        .min(Comparator.comparingLong(Claim::created).thenComparing(Claim::party))
-                        .map(claim -> Timed.at(world.now(), claim.party()))
-                        .orElse(null);
+        if (previousOwner != null && previousOwner.seen().isWithin(OWNER_GRACE_PERIOD, world.now())) {
+            return previousOwner;
+        }
+        return claims.stream()
+                .min(Comparator.comparingLong(Claim::created).thenComparing(Claim::party))
+                .map(claim -> Timed.at(world.now(), claim.party()))
+                .orElse(null);
     }
 }

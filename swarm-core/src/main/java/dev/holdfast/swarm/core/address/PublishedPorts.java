@@ -27,86 +27,95 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the hosts by their ports: of two hosts, the better one answers on the lowest port on which they differ. Each
- * host is probed by two others, because a port without forwarding still answers its own host.
+ * Compares this host with its peers by which published ports answer, for one round of {@link AddressPolicy}. Of
+ * two hosts, the better host is the one that answers on the lowest port on which they differ. Each host is
+ * probed by two peers, because a port with broken forwarding still answers connections from its own host.
  */
 final class PublishedPorts {
-    private static final int OBSERVERS = 2;
-    private static final Duration EVERY = Duration.ofSeconds(1);
-    /** The interval while this host is about to give way, so that it decides on time and with fresh results. */
-    private static final Duration WHILE_FALLING = Duration.ofMillis(200);
-    /** Longer than the observers can disagree about a service that has stopped everywhere. */
-    private static final Duration FALL = Duration.ofMillis(1500);
-    /** A task that keeps crashing must not get the address back each time. */
-    private static final Duration RISE = Duration.ofSeconds(30);
-    /** If no observer has spoken by then, there is none. */
-    private static final Duration UNOBSERVED = Duration.ofSeconds(15);
+    private static final int PROBERS_PER_HOST = 2;
+    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
+    /** Probe interval while this host is about to lose an address, so that the decision uses fresh results. */
+    private static final Duration FAST_PROBE_INTERVAL = Duration.ofMillis(200);
+    /**
+     * How long this host must be worse than a peer before its rating drops. The delay exceeds the time for which
+     * probes can disagree about a service that has stopped on all hosts.
+     */
+    private static final Duration FALL_DELAY = Duration.ofMillis(1500);
+    /**
+     * How long the ports must answer before the rating recovers, so that a crash loop does not make the address
+     * flap.
+     */
+    private static final Duration RISE_DELAY = Duration.ofSeconds(30);
+    /** How long this host waits for probe results before it assumes that no peer probes it. */
+    private static final Duration PROBE_RESULT_TIMEOUT = Duration.ofSeconds(15);
 
     private final World world;
-    private final Map<String, Serving> others;
-    private final List<Sighting> own;
-    private final List<Sighting> all;
+    private final Map<String, Serving> peers;
+    private final List<Sighting> localResults;
+    private final List<Sighting> allResults;
     private final @Nullable List<Integer> everywhere;
 
-    PublishedPorts(World world, Map<String, Serving> others) {
+    PublishedPorts(World world, Map<String, Serving> peers) {
         this.world = world;
-        this.others = others;
-        this.own = world.answer(question(world, others)).orElse(List.of());
-        this.all = Stream.concat(own.stream(), others.values().stream().flatMap(host -> host.sightings().stream()))
+        this.peers = peers;
+        this.localResults = world.answer(probeQuery(world, peers)).orElse(List.of());
+        this.allResults = Stream.concat(
+                        localResults.stream(), peers.values().stream().flatMap(peer -> peer.sightings().stream()))
                 .toList();
         this.everywhere = Stream.concat(
                         Stream.ofNullable(byLeader(world)),
-                        others.values().stream().flatMap(host -> Stream.ofNullable(host.ports())))
+                        peers.values().stream().flatMap(peer -> Stream.ofNullable(peer.ports())))
                 .findFirst()
                 .orElse(world.following().ports());
     }
 
-    /** {@return the ports that should answer on every node; null unless this is a manager with a leader} */
+    /** Returns the TCP ports that should answer on every node. Only a manager with a leader knows them. */
     static @Nullable List<Integer> byLeader(World world) {
-        return world.workload().isEmpty()
-                ? null
-                : Serving.limited(Claims.services(world)
-                        .filter(service ->
-                                service.wantsTasks() && service.claim().isEmpty() && service.isEssential())
-                        .flatMap(service -> service.ports().stream()
-                                .filter(port -> port.ingress() || service.replicas() == SwarmService.GLOBAL))
-                        .filter(port -> port.protocol().equals("tcp"))
-                        .map(SwarmService.PublishedPort::port));
+        if (world.workload().isEmpty()) {
+            return null;
+        }
+        return Serving.limited(Claims.services(world)
+                .filter(service -> service.wantsTasks() && service.claim().isEmpty() && service.isEssential())
+                .flatMap(service -> service.ports().stream()
+                        .filter(port -> port.ingress() || service.replicas() == SwarmService.GLOBAL))
+                .filter(port -> port.protocol().equals("tcp"))
+                .map(SwarmService.PublishedPort::port));
     }
 
-    static Optional<Need> need(World world, Map<String, Serving> others) {
+    /** Returns the request to probe the peers' ports, or empty if there is nothing to probe. */
+    static Optional<Need> need(World world, Map<String, Serving> peers) {
         boolean falling = world.following().standings().values().stream()
                 .map(Following.Standing::lag)
-                .anyMatch(lag ->
-                        lag.latest() == Comparison.BEHIND && lag.missing().isEmpty());
-        return Optional.of(question(world, others))
-                .filter(question -> !question.hosts().isEmpty())
-                .map(question -> new Need(question, falling ? WHILE_FALLING : EVERY));
+                .anyMatch(comparison -> comparison.latest() == Comparison.BEHIND
+                        && comparison.missing().isEmpty());
+        return Optional.of(probeQuery(world, peers))
+                .filter(query -> !query.hosts().isEmpty())
+                .map(query -> new Need(query, falling ? FAST_PROBE_INTERVAL : PROBE_INTERVAL));
     }
 
-    /** This host tries the next ones in the ring of names. */
-    private static Question.OpenPorts question(World world, Map<String, Serving> others) {
-        Following known = world.following();
-        return new Question.OpenPorts(others.entrySet().stream()
-                .filter(host -> !host.getValue().routers().isEmpty())
-                .sorted(Comparator.comparing(host -> host.getKey().compareTo(known.self()) < 0))
-                .limit(OBSERVERS)
-                .flatMap(host -> targets(host.getValue(), Objects.requireNonNullElse(known.ports(), List.of())))
+    /** Builds the probe of the peers that follow this host in alphabetical order, wrapping around at the end. */
+    private static Question.OpenPorts probeQuery(World world, Map<String, Serving> peers) {
+        Following addressState = world.following();
+        return new Question.OpenPorts(peers.entrySet().stream()
+                .filter(peer -> !peer.getValue().routers().isEmpty())
+                .sorted(Comparator.comparing(peer -> peer.getKey().compareTo(addressState.self()) < 0))
+                .limit(PROBERS_PER_HOST)
+                .flatMap(peer -> targets(peer.getValue(), Objects.requireNonNullElse(addressState.ports(), List.of())))
                 .toList());
     }
 
-    /** A host is probed where clients arrive: in the network of each virtual address, which need not be the Swarm's. */
-    private static Stream<Question.OpenPorts.Target> targets(Serving host, List<Integer> everywhere) {
-        Set<Integer> ports = new TreeSet<>(everywhere);
-        ports.addAll(Serving.limited(host.claims().stream().flatMap(claim -> claim.ports().stream())));
+    /** Returns a peer's addresses in the networks of the virtual addresses, which is where clients connect. */
+    private static Stream<Question.OpenPorts.Target> targets(Serving peer, List<Integer> clusterPorts) {
+        Set<Integer> ports = new TreeSet<>(clusterPorts);
+        ports.addAll(Serving.limited(peer.claims().stream().flatMap(claim -> claim.ports().stream())));
         if (ports.isEmpty()) {
             return Stream.empty();
         }
-        return host.routers().stream()
+        return peer.routers().stream()
                 .flatMap(router -> Stream.ofNullable(router.hostAddress()))
                 .distinct()
                 .filter(address -> AdvertiseAddress.literal(address) != null)
-                .limit(Serving.MAX_SIGHTINGS / OBSERVERS)
+                .limit(Serving.MAX_SIGHTINGS / PROBERS_PER_HOST)
                 .map(address -> new Question.OpenPorts.Target(address, List.copyOf(ports)));
     }
 
@@ -116,7 +125,7 @@ final class PublishedPorts {
     }
 
     List<Sighting> ownSightings() {
-        return own;
+        return localResults;
     }
 
     static Lag unknown(Moment now) {
@@ -124,79 +133,92 @@ final class PublishedPorts {
     }
 
     /**
-     * Compares this host with those that could have the address.
+     * Compares this host with the peers that could hold the router's address, and debounces the result.
      *
-     * @param ports those that count for the address, lowest first; null if they are not known
-     * @param state of this host's container
+     * @param ports the ports that matter for the address in ascending order, if they are known
+     * @param state the state of this host's container
+     * @param previous the result of the previous round
      */
-    Lag lag(Router router, @Nullable List<Integer> ports, Claimant.State state, Lag before) {
+    Lag lag(Router router, @Nullable List<Integer> ports, Claimant.State state, Lag previous) {
         Moment now = world.now();
         if (router.part() == Part.OUT) {
             return unknown(now);
         }
-        List<Integer> counted = Objects.requireNonNullElse(ports, List.of());
-        String self = router.hostAddress();
-        SortedSet<Integer> missing = new TreeSet<>();
-        boolean known = ports != null && isSeen(self, ports);
-        boolean beatsHolder = false;
-        for (Serving host : others.values()) {
-            Part part = host.part(router.address());
-            String other = host.hostAddress(router.address()).orElse(null);
-            if (part.counts() && isBetter(other, self, counted)) {
-                missing.addAll(onlyAt(other, self, counted));
+        List<Integer> relevantPorts = Objects.requireNonNullElse(ports, List.of());
+        String localAddress = router.hostAddress();
+        SortedSet<Integer> missingPorts = new TreeSet<>();
+        boolean fullyProbed = ports != null && wasProbed(localAddress, ports);
+        boolean betterThanMaster = false;
+        for (Serving peer : peers.values()) {
+            Part role = peer.part(router.address());
+            String otherAddress = peer.hostAddress(router.address()).orElse(null);
+            if (role.counts() && isBetter(otherAddress, localAddress, relevantPorts)) {
+                missingPorts.addAll(portsOpenOnlyAt(otherAddress, localAddress, relevantPorts));
             }
-            if (part == Part.HOLDS) {
-                known &= isSeen(other, counted);
-                beatsHolder |= isBetter(self, other, counted) || state.isBetterThan(host.state(router.address()));
+            if (role == Part.HOLDS) {
+                fullyProbed &= wasProbed(otherAddress, relevantPorts);
+                betterThanMaster |= isBetter(localAddress, otherAddress, relevantPorts)
+                        || state.isBetterThan(peer.state(router.address()));
             }
         }
-        boolean nothingToCompare = world.hosts().off()
-                || (ports == null
-                        && world.engine().poll() != null
-                        && !world.memory().everInSwarm());
-        Comparison latest = !missing.isEmpty()
-                ? Comparison.BEHIND
-                : known || nothingToCompare ? Comparison.LEVEL : Comparison.UNKNOWN;
-        Moment since = latest == before.latest() ? before.since() : now;
-        Duration wait = switch (latest) {
-            case BEHIND -> FALL;
-            case LEVEL -> before.proven() && !beatsHolder ? RISE : Duration.ZERO;
-            case UNKNOWN -> UNOBSERVED;
+        boolean neverInSwarm = world.engine().poll() != null && !world.memory().everInSwarm();
+        boolean nothingToCompare = world.hosts().off() || (ports == null && neverInSwarm);
+        Comparison latest = Comparison.UNKNOWN;
+        if (!missingPorts.isEmpty()) {
+            latest = Comparison.BEHIND;
+        } else if (fullyProbed || nothingToCompare) {
+            latest = Comparison.LEVEL;
+        }
+        return debounce(latest, List.copyOf(missingPorts), betterThanMaster, previous);
+    }
+
+    /** Keeps the previous outcome until the latest comparison has been stable for long enough. */
+    private Lag debounce(Comparison latest, List<Integer> missingPorts, boolean betterThanMaster, Lag previous) {
+        Moment now = world.now();
+        Moment since = latest == previous.latest() ? previous.since() : now;
+        Duration delay = switch (latest) {
+            case BEHIND -> FALL_DELAY;
+            case LEVEL -> previous.proven() && !betterThanMaster ? RISE_DELAY : Duration.ZERO;
+            case UNKNOWN -> PROBE_RESULT_TIMEOUT;
         };
-        return since.isWithin(wait, now)
-                ? new Lag(latest, since, before.proven(), before.missing())
-                : new Lag(latest, since, before.proven() || missing.isEmpty(), List.copyOf(missing));
+        if (since.isWithin(delay, now)) {
+            return new Lag(latest, since, previous.proven(), previous.missing());
+        }
+        return new Lag(latest, since, previous.proven() || missingPorts.isEmpty(), missingPorts);
     }
 
-    /** {@return whether this host's ports are better than another's} */
-    boolean beats(Serving host, Router router, List<Integer> ports) {
-        return isBetter(router.hostAddress(), host.hostAddress(router.address()).orElse(null), ports);
+    boolean beats(Serving peer, Router router, List<Integer> ports) {
+        return isBetter(router.hostAddress(), peer.hostAddress(router.address()).orElse(null), ports);
     }
 
-    private boolean isBetter(@Nullable String one, @Nullable String other, List<Integer> ports) {
-        List<Integer> won = onlyAt(one, other, ports);
-        List<Integer> lost = onlyAt(other, one, ports);
-        return !won.isEmpty() && (lost.isEmpty() || won.getFirst() < lost.getFirst());
+    private boolean isBetter(@Nullable String address, @Nullable String otherAddress, List<Integer> ports) {
+        List<Integer> advantages = portsOpenOnlyAt(address, otherAddress, ports);
+        List<Integer> disadvantages = portsOpenOnlyAt(otherAddress, address, ports);
+        return !advantages.isEmpty() && (disadvantages.isEmpty() || advantages.getFirst() < disadvantages.getFirst());
     }
 
-    private List<Integer> onlyAt(@Nullable String one, @Nullable String other, List<Integer> ports) {
+    private List<Integer> portsOpenOnlyAt(
+            @Nullable String address, @Nullable String otherAddress, List<Integer> ports) {
         return ports.stream()
-                .filter(port -> answers(one, port) && !answers(other, port) && isSeen(other, List.of(port)))
+                .filter(port ->
+                        isOpen(address, port) && !isOpen(otherAddress, port) && wasProbed(otherAddress, List.of(port)))
                 .toList();
     }
 
-    /** One observer is enough: the other may be the one with the fault. */
-    private boolean answers(@Nullable String host, int port) {
-        return all.stream()
-                .anyMatch(seen ->
-                        seen.hostAddress().equals(host) && seen.answering().contains(port));
+    /** Returns whether any probe reached the port. One success is enough, because the other prober may be at fault. */
+    private boolean isOpen(@Nullable String host, int port) {
+        return allResults.stream()
+                .anyMatch(result ->
+                        result.hostAddress().equals(host) && result.answering().contains(port));
     }
 
-    private boolean isSeen(@Nullable String host, List<Integer> ports) {
-        return ports.stream()
-                .allMatch(port -> answers(host, port)
-                        || all.stream()
-                                .anyMatch(seen -> seen.hostAddress().equals(host)
-                                        && seen.silent().contains(port)));
+    private boolean wasProbed(@Nullable String host, List<Integer> ports) {
+        return ports.stream().allMatch(port -> isOpen(host, port) || hasFailedProbe(host, port));
+    }
+
+    private boolean hasFailedProbe(@Nullable String host, int port) {
+        return allResults.stream()
+                .anyMatch(result ->
+                        result.hostAddress().equals(host) && result.silent().contains(port));
     }
 }

@@ -9,51 +9,54 @@ import dev.holdfast.swarm.core.peer.Serving.Router;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * An allowed address, for people.
+ * The status of a virtual address that containers may claim with the label {@code holdfast.address}. The status
+ * views, the metrics and the findings read it.
  *
- * @param service empty if no container claims it
- * @param holders the names of the hosts that have it
- * @param ready those with a ready container
+ * @param address the virtual IP address
+ * @param service the service that owns the address; empty if no container claims the address
+ * @param holders the names of the hosts that currently hold the address
+ * @param ready the names of the hosts that have a ready container of the service
  */
 public record ServiceAddress(String address, String service, List<String> holders, List<String> ready) {
-    /** {@return the allowed addresses, as this host and the agents that it hears see them} */
+    /** Returns the status of every claimable address, based on the reports of this host and its reachable peers. */
     public static List<ServiceAddress> all(World world) {
-        Map<String, Serving> hosts = hosts(world);
+        Map<String, Serving> reports = reportsByHost(world);
         return world.following().routers().stream()
                 .filter(router -> router.kind() != Kind.CONFIGURED)
                 .map(Router::address)
                 .map(address -> new ServiceAddress(
                         address,
-                        claims(world, address)
-                                .filter(Claim::owns)
-                                .map(Claim::service)
-                                .findFirst()
-                                .orElse(""),
-                        names(hosts, host -> host.part(address) == Part.HOLDS),
-                        names(hosts, host -> host.state(address) == Claimant.State.READY)))
+                        findOwner(world, address).orElse(""),
+                        hostsMatching(reports, host -> host.part(address) == Part.HOLDS),
+                        hostsMatching(reports, host -> host.state(address) == Claimant.State.READY)))
                 .toList();
     }
 
-    /** {@return the claims of all hosts to an address} */
+    /** Returns the claims that containers on any host have on the address. */
     public static Stream<Claim> claims(World world, String address) {
-        return hosts(world).values().stream()
+        return reportsByHost(world).values().stream()
                 .flatMap(host -> host.claims().stream())
                 .filter(claim -> claim.address().equals(address));
     }
 
-    private static Map<String, Serving> hosts(World world) {
-        Map<String, Serving> hosts = AddressPolicy.others(world);
-        hosts.put(world.following().self(), world.following().report());
-        return hosts;
+    private static Optional<String> findOwner(World world, String address) {
+        return claims(world, address).filter(Claim::owns).map(Claim::service).findFirst();
     }
 
-    private static List<String> names(Map<String, Serving> hosts, Predicate<Serving> wanted) {
-        return hosts.entrySet().stream()
-                .filter(host -> wanted.test(host.getValue()))
+    private static Map<String, Serving> reportsByHost(World world) {
+        Map<String, Serving> reports = AddressPolicy.others(world);
+        reports.put(world.following().self(), world.following().report());
+        return reports;
+    }
+
+    private static List<String> hostsMatching(Map<String, Serving> reports, Predicate<Serving> condition) {
+        return reports.entrySet().stream()
+                .filter(host -> condition.test(host.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
     }

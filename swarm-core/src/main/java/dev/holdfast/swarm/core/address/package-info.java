@@ -1,4 +1,7 @@
-/** Which host can serve at each virtual address. VRRP then elects among them. Start at {@code AddressPolicy}. */
+/**
+ * Rates how well this host can serve each virtual address, based on its containers and published ports. VRRP
+ * uses the ratings to elect the host that holds the address. The entry point is {@code AddressPolicy}.
+ */
 @NullMarked
 package dev.holdfast.swarm.core.address;
 

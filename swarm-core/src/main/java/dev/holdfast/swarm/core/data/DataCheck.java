@@ -18,149 +18,166 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Whether an action could part a service from its data, and which pins prevent that. */
+/**
+ * Checks whether an action could separate a service from its data. Swarm's scheduler ignores local volumes, so a
+ * task that an action stops may be restarted on another host with an empty volume. A pin, which is a temporary
+ * placement constraint, prevents that.
+ *
+ * <p>The gate and the rules call these checks before they act. Each check returns nothing if the action is safe,
+ * a {@link Plan.Act} with the pins that must be added first, or a {@link Plan.Refuse} if no pin can protect the
+ * data.
+ */
 public final class DataCheck {
 
-    private static final Duration EVERY = Duration.ofSeconds(15);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(15);
 
     private DataCheck() {}
 
-    /** {@return what {@link #of} must know} */
-    public static List<Need> needs(Plan.Act wish, World world) {
-
-        return movesTasks(wish.action()) && world.hasLeader()
-                ? List.of(new Need(new Question.Services(), EVERY))
-                : List.of();
+    /** Returns the queries whose results {@link #of} depends on. */
+    public static List<Need> needs(Plan.Act proposed, World world) {
+        if (!movesTasks(proposed.action()) || !world.hasLeader()) {
+            return List.of();
+        }
+        return List.of(new Need(new Question.Services(), POLL_INTERVAL));
     }
 
-    /** {@return whether Swarm may start tasks on other hosts because of it} */
+    /** Returns whether the action may cause Swarm to start tasks on other hosts. */
     public static boolean movesTasks(Action action) {
         return action.risks().contains(Action.Risk.STOPS_TASKS)
                 || action.risks().contains(Action.Risk.STARTS_TASKS);
     }
 
-    /** {@return null if a wish is safe; a {@link Plan.Act} if it is safe after those pins; otherwise why it is not} */
-    public static @Nullable Plan of(Plan.Act wish, World world) {
-
-        // No node leaves without a join token, and the manager that gives it asks beforeLeave.
-        if (!movesTasks(wish.action()) || wish.action() == Action.LEAVE || wish.reason() == Reason.ORDERED) {
+    /** Checks an action that a rule on this host has proposed. */
+    public static @Nullable Plan of(Plan.Act proposed, World world) {
+        // A leave is checked by the manager that hands out the join token; see checkLeave.
+        if (!movesTasks(proposed.action())
+                || proposed.action() == Action.LEAVE
+                || proposed.reason() == Reason.ORDERED) {
             return null;
         }
 
         if (!world.hasLeader()) {
-            // A force has its own condition for data.
-            // A stuck node runs no tasks, and a worker restarts only after a manager has drained it.
+            // Pins need a leader. A force is covered by checkForce, a stuck node runs no tasks, and a worker restarts
+            // Docker only after a manager has drained it.
             return null;
         }
         if (world.workload().isEmpty()) {
             return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
         }
-        TaskMap map = world.memory().tasks();
-        List<Exposure> all = Exposure.all(map);
-        if (wish.action().risks().contains(Action.Risk.STARTS_TASKS)) {
-            Predicate<Exposure> started = one -> one.spec().id().equals(wish.subject());
-            return protect(all, started, started, map);
+        TaskMap taskMap = world.memory().tasks();
+        List<Exposure> risks = Exposure.all(taskMap);
+        if (proposed.action().risks().contains(Action.Risk.STARTS_TASKS)) {
+            Predicate<Exposure> started = risk -> risk.spec().id().equals(proposed.subject());
+            return refuseOrPin(risks, started, started, taskMap);
         }
-        // A recovery is never refused: its force has stopped or given up these tasks already.
-        List<String> nodes = wish.call() instanceof Call.Drain drain ? drain.nodeIds() : List.of(map.nodeId());
-        // While the only manager is away, any node may miss its heartbeats. A service that does not run may start
-        // anywhere.
-        boolean anyNode = world.engine().leadsAlone() && nodes.contains(map.nodeId());
-        return pin(ties(
-                all.stream()
-                        .filter(one -> !one.spec().oneShot()
-                                && (anyNode
-                                        || !map.runs(one.service())
-                                        || nodes.stream().anyMatch(node -> isOn(one, node, map)))),
-                map));
+        // The recovery after a force is never refused, because the force has already stopped or abandoned these tasks.
+        List<String> nodes = proposed.call() instanceof Call.Drain drain ? drain.nodeIds() : List.of(taskMap.nodeId());
+        // While the only manager restarts, any node may miss its heartbeats and lose its tasks.
+        boolean affectsAllNodes = world.engine().leadsAlone() && nodes.contains(taskMap.nodeId());
+        // A service that is not running may start on any node.
+        Predicate<Exposure> mayMove = risk -> affectsAllNodes
+                || !taskMap.runs(risk.service())
+                || nodes.stream().anyMatch(node -> hasDataOn(risk, node, taskMap));
+        return pin(pinsFor(risks.stream().filter(risk -> !risk.spec().oneShot()).filter(mayMove), taskMap));
     }
 
-    /** {@return the same for another node that wants to leave and join again} */
+    /** Checks, on a manager, whether another node may leave the Swarm in order to rejoin it. */
     public static @Nullable Plan beforeLeave(World world, String nodeId) {
         if (world.workload().isEmpty()) {
             return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
         }
-        TaskMap map = world.memory().tasks();
-        TaskMap.Node node = map.nodes().get(nodeId);
+        TaskMap taskMap = world.memory().tasks();
+        TaskMap.Node node = taskMap.nodes().get(nodeId);
         // The tasks of a lost node are replaced whether it leaves or not.
         boolean keepsTasks = node != null && node.lost() == null;
-        return protect(
-                Exposure.all(map),
-                one -> keepsTasks && one.service().nodes().contains(nodeId),
-                one -> !one.spec().oneShot() && isOn(one, nodeId, map),
-                map);
+        return refuseOrPin(
+                Exposure.all(taskMap),
+                risk -> keepsTasks && risk.service().nodes().contains(nodeId),
+                risk -> !risk.spec().oneShot() && hasDataOn(risk, nodeId, taskMap),
+                taskMap);
     }
 
-    private static boolean isOn(Exposure one, String nodeId, TaskMap map) {
-        return one.homes().contains(map.host(nodeId));
+    private static boolean hasDataOn(Exposure risk, String nodeId, TaskMap taskMap) {
+        return risk.homes().contains(taskMap.host(nodeId));
     }
 
-    private static @Nullable Plan protect(
-            List<Exposure> all, Predicate<Exposure> stopped, Predicate<Exposure> toPin, TaskMap map) {
-        Plan refusal = refuse(all.stream().filter(stopped), ". To allow it: ");
-        return refusal != null ? refusal : pin(ties(all.stream().filter(toPin), map));
+    /** Refuses if a {@code stopped} service cannot be pinned, and otherwise pins the services in {@code toPin}. */
+    private static @Nullable Plan refuseOrPin(
+            List<Exposure> risks, Predicate<Exposure> stopped, Predicate<Exposure> toPin, TaskMap taskMap) {
+        Plan refusal = refuseIfUnpinnable(risks.stream().filter(stopped), ". To allow it: ");
+        return refusal != null ? refusal : pin(pinsFor(risks.stream().filter(toPin), taskMap));
     }
 
-    /** {@return the act that makes these pins; null if there are none} */
-    public static @Nullable Plan pin(List<Call.Tie> ties) {
-        return ties.isEmpty() ? null : new Plan.Act(new Call.Pin(ties), Reason.KEEP_WITH_DATA, Call.Tie.text(ties));
+    /** Returns the plan that adds the given pins, unless the list is empty. */
+    public static @Nullable Plan pin(List<Call.Tie> pins) {
+        return pins.isEmpty() ? null : new Plan.Act(new Call.Pin(pins), Reason.KEEP_WITH_DATA, Call.Tie.text(pins));
     }
 
     /**
-     * {@return why a force without a leader could part a service from its data, in spite of the pins that follow it; null if it can't}
-     * It concerns every host: this one's tasks stop, other managers must join again, and a worker counts as lost unless it finds the
-     * new leader within 30 s.
+     * Checks whether a force ({@code docker swarm init --force-new-cluster}) endangers data that the pins after it
+     * cannot protect. A force affects every host: this host's tasks stop, the other managers must rejoin, and a
+     * worker is marked as down unless it finds the new leader within 30 seconds.
      */
     public static @Nullable Plan ofForce(World world) {
-        String wayOut = "start the other managers, or accept that with holdfast heal now";
+        String advice = "start the other managers, or accept that with holdfast heal now";
         Survivors survivors = Survivors.of(world);
         if (survivors == null) {
-            return new Plan.Refuse(Reason.DATA_UNKNOWN, wayOut);
+            return new Plan.Refuse(Reason.DATA_UNKNOWN, advice);
         }
-        TaskMap map = world.memory().tasks();
-        Set<String> living = survivors.nodes();
-        return refuse(
-                Exposure.all(map).stream()
-                        .filter(one -> one.mayMoveTo(living, map))
-                        .map(one -> one.kind() == Exposure.Kind.PINNABLE && mayRunElsewhere(one, survivors, map)
-                                ? new Exposure(one.service(), one.homes(), Exposure.Kind.MOVING)
-                                : one),
-                "; " + wayOut + ". To prevent it, while there is a leader: ");
+        TaskMap taskMap = world.memory().tasks();
+        Set<String> survivingNodes = survivors.nodes();
+        Stream<Exposure> movable = Exposure.all(taskMap).stream()
+                .filter(risk -> risk.mayMoveTo(survivingNodes, taskMap))
+                .map(risk -> markIfMoving(risk, survivors, taskMap));
+        return refuseIfUnpinnable(movable, "; " + advice + ". To prevent it, while there is a leader: ");
     }
 
-    private static boolean mayRunElsewhere(Exposure one, Survivors survivors, TaskMap map) {
+    /** Marks a service that runs or starts away from its known data, because a pin might choose the older data. */
+    private static Exposure markIfMoving(Exposure risk, Survivors survivors, TaskMap taskMap) {
+        if (risk.kind() == Exposure.Kind.PINNABLE && mayRunElsewhere(risk, survivors, taskMap)) {
+            return new Exposure(risk.service(), risk.homes(), Exposure.Kind.MOVING);
+        }
+        return risk;
+    }
+
+    private static boolean mayRunElsewhere(Exposure risk, Survivors survivors, TaskMap taskMap) {
         Stream<String> running = survivors.listed().entrySet().stream()
-                .filter(node -> node.getValue().contains(one.spec().id()))
+                .filter(node -> node.getValue().contains(risk.spec().id()))
                 .map(Map.Entry::getKey);
-        return !Stream.concat(running, one.service().starting().stream())
-                .map(map::host)
-                .allMatch(one.homes()::contains);
+        return !Stream.concat(running, risk.service().starting().stream())
+                .map(taskMap::host)
+                .allMatch(risk.homes()::contains);
     }
 
-    /** {@return the pins that must follow a force} Also after an order, as far as they can. */
+    /** Returns the pins to add right after a force. Services that cannot be pinned are skipped. */
     public static List<Call.Tie> pinsForForce(World world) {
-        TaskMap map = world.memory().tasks();
-        return ties(Exposure.all(map).stream().filter(one -> !one.spec().oneShot()), map);
+        TaskMap taskMap = world.memory().tasks();
+        return pinsFor(
+                Exposure.all(taskMap).stream().filter(risk -> !risk.spec().oneShot()), taskMap);
     }
 
-    /** This host's come first: Swarm replaces its tasks after seconds, and those of lost hosts after half a minute. */
-    private static List<Call.Tie> ties(Stream<Exposure> exposed, TaskMap map) {
-        return exposed.flatMap(one -> one.tie().stream())
-                .sorted(Comparator.comparing(tie -> !tie.host().equals(map.host(map.nodeId()))))
+    /**
+     * Returns the pins for the services, starting with the pins to this host. Swarm replaces this host's tasks
+     * within seconds, but the tasks of lost hosts only after half a minute.
+     */
+    private static List<Call.Tie> pinsFor(Stream<Exposure> risks, TaskMap taskMap) {
+        return risks.flatMap(risk -> risk.tie().stream())
+                .sorted(Comparator.comparing(pin -> !pin.host().equals(taskMap.host(taskMap.nodeId()))))
                 .toList();
     }
 
-    private static @Nullable Plan refuse(Stream<Exposure> exposed, String advice) {
-        List<Exposure> lost =
-                exposed.filter(one -> one.kind() != Exposure.Kind.PINNABLE).toList();
-        return lost.isEmpty()
-                ? null
-                : new Plan.Refuse(
-                        Reason.DATA_AT_RISK,
-                        Excerpt.join("; ", lost.stream().map(Exposure::text).toList()) + advice
-                                + Excerpt.join(
-                                        "; ",
-                                        lost.stream().map(Exposure::remedy).toList())
-                                + "; or, if that data may go, add the label holdfast.data=movable");
+    private static @Nullable Plan refuseIfUnpinnable(Stream<Exposure> risks, String advice) {
+        List<Exposure> unpinnable =
+                risks.filter(risk -> risk.kind() != Exposure.Kind.PINNABLE).toList();
+        if (unpinnable.isEmpty()) {
+            return null;
+        }
+        String problems =
+                Excerpt.join("; ", unpinnable.stream().map(Exposure::text).toList());
+        String remedies =
+                Excerpt.join("; ", unpinnable.stream().map(Exposure::remedy).toList());
+        return new Plan.Refuse(
+                Reason.DATA_AT_RISK,
+                problems + advice + remedies + "; or, if that data may go, add the label holdfast.data=movable");
     }
 }

@@ -9,14 +9,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A service that Swarm could start without its data.
+ * A service with local data that Swarm could start on a host without that data, because Swarm's scheduler
+ * ignores volumes and bind mounts. {@link DataCheck} protects such a service with a pin, a placement constraint
+ * that keeps the service on the host with its data.
  *
- * @param homes the hosts that have its data
- * @param kind whether a pin helps, or why not
+ * @param service the service and the nodes on which it last ran
+ * @param homes the names of the hosts that have the service's data
+ * @param kind whether a pin can protect the service
  */
 public record Exposure(TaskMap.Service service, List<String> homes, Kind kind) {
 
-    /** Whether a pin helps, or why not. */
+    /** Whether a pin can protect the service, and if not, why. Only {@link #PINNABLE} services get a pin. */
     public enum Kind {
         PINNABLE("is not tied to its data"),
         SEVERAL_HOMES("has replicas with their own data on several hosts"),
@@ -30,84 +33,96 @@ public record Exposure(TaskMap.Service service, List<String> homes, Kind kind) {
         }
     }
 
-    /** {@return all such services} */
-    public static List<Exposure> all(TaskMap map) {
-        return map.services().stream()
-                .filter(service -> isLoose(service, map))
+    /** Returns the risk of every service that Swarm could move away from its data. */
+    public static List<Exposure> all(TaskMap taskMap) {
+        return taskMap.services().stream()
+                .filter(service -> isAtRisk(service, taskMap))
                 .map(service -> {
-                    List<String> homes = map.homes(service).current();
-                    return new Exposure(service, homes, kind(homes, map));
+                    List<String> dataHosts = taskMap.homes(service).current();
+                    return new Exposure(service, dataHosts, classify(dataHosts, taskMap));
                 })
                 .toList();
     }
 
-    private static boolean isLoose(TaskMap.Service service, TaskMap map) {
+    private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
         SwarmService spec = service.spec();
-        List<String> homes = map.homes(service).current();
-        // A service without a home never ran, so it has no data yet.
-        if (!spec.localData() || spec.replicas() <= 0 || spec.isPinned() || homes.isEmpty()) {
+        List<String> dataHosts = taskMap.homes(service).current();
+        // A service without a data host has never run, so it has no data yet.
+        if (!spec.localData() || spec.replicas() <= 0 || spec.isPinned() || dataHosts.isEmpty()) {
             return false;
         }
-        boolean givenUp = (spec.isReleased() || homes.stream().allMatch(spec::abandons))
-                && map.nodes().values().stream().noneMatch(node -> node.lost() == null && homes.contains(node.host()));
-        return !givenUp
-                && !homes.stream().allMatch(home -> excludes(service, home, map))
-                && map.nodes().keySet().stream().anyMatch(node -> service.fits(node) && lacksData(service, node, map));
+        boolean releasedByOperator = spec.isReleased() || dataHosts.stream().allMatch(spec::abandons);
+        boolean dataHostsLost = taskMap.nodes().values().stream()
+                .noneMatch(node -> node.lost() == null && dataHosts.contains(node.host()));
+        if (releasedByOperator && dataHostsLost) {
+            return false;
+        }
+        // A pin that contradicts the user's own constraints would leave the service no node to run on.
+        if (dataHosts.stream().allMatch(host -> constraintsExclude(service, host, taskMap))) {
+            return false;
+        }
+        return taskMap.nodes().keySet().stream()
+                .anyMatch(node -> service.fits(node) && lacksData(service, node, taskMap));
     }
 
-    /** {@return whether a task that Swarm moves to that node would not find its own data there} */
-    private static boolean lacksData(TaskMap.Service service, String node, TaskMap map) {
-        List<String> homes = map.homes(service).current();
-        return !homes.contains(map.host(node)) || (homes.size() > 1 && !fillsEveryNode(service, homes, map));
+    /** Returns whether a task that Swarm moves to the node would not find its own data there. */
+    private static boolean lacksData(TaskMap.Service service, String node, TaskMap taskMap) {
+        List<String> dataHosts = taskMap.homes(service).current();
+        return !dataHosts.contains(taskMap.host(node))
+                || (dataHosts.size() > 1 && !fillsEveryNode(service, dataHosts, taskMap));
     }
 
-    /** Such replicas behave like a global service: each can only start again where one was. */
-    private static boolean fillsEveryNode(TaskMap.Service service, List<String> homes, TaskMap map) {
+    /** Returns whether each eligible node has its one allowed replica, so that no replica can move. */
+    private static boolean fillsEveryNode(TaskMap.Service service, List<String> dataHosts, TaskMap taskMap) {
         return service.spec().template().onePerNode()
-                && map.nodes().keySet().stream()
-                        .filter(node -> map.mayStart(service, node))
-                        .map(map::host)
-                        .allMatch(homes::contains);
+                && taskMap.nodes().keySet().stream()
+                        .filter(node -> taskMap.mayStart(service, node))
+                        .map(taskMap::host)
+                        .allMatch(dataHosts::contains);
     }
 
-    /** {@return whether a leader could start it without its data on one of these nodes} */
-    public boolean mayMoveTo(Set<String> nodes, TaskMap map) {
+    /** Returns whether a leader could start the service without its data on one of the given nodes. */
+    public boolean mayMoveTo(Set<String> nodes, TaskMap taskMap) {
         return !spec().oneShot()
-                && nodes.stream().anyMatch(node -> map.mayStart(service, node) && lacksData(service, node, map));
+                && nodes.stream()
+                        .anyMatch(node -> taskMap.mayStart(service, node) && lacksData(service, node, taskMap));
     }
 
-    private static Kind kind(List<String> homes, TaskMap map) {
-        if (homes.size() > 1) {
+    private static Kind classify(List<String> dataHosts, TaskMap taskMap) {
+        if (dataHosts.size() > 1) {
             return Kind.SEVERAL_HOMES;
         }
-        return map.nodes().containsKey(homes.getFirst()) ? Kind.HOST_NOT_NAMED : Kind.PINNABLE;
+        // The task map uses the node ID in place of a host name that is ambiguous or unsafe.
+        return taskMap.nodes().containsKey(dataHosts.getFirst()) ? Kind.HOST_NOT_NAMED : Kind.PINNABLE;
     }
 
-    /** With a pin against the user's own constraints it could run nowhere. */
-    private static boolean excludes(TaskMap.Service service, String host, TaskMap map) {
+    /** Returns whether the service's own constraints rule out the host. */
+    private static boolean constraintsExclude(TaskMap.Service service, String host, TaskMap taskMap) {
         Set<String> eligible = service.eligible();
         return eligible != null
-                && map.nodes().values().stream().anyMatch(node -> node.host().equals(host))
-                && eligible.stream().map(map::host).noneMatch(host::equals);
+                && taskMap.nodes().values().stream()
+                        .anyMatch(node -> node.host().equals(host))
+                && eligible.stream().map(taskMap::host).noneMatch(host::equals);
     }
 
-    /** {@return the pin, if there can be one}  */
+    /** Returns the pin that protects the service, or empty if the service cannot be pinned. */
     public Optional<Call.Tie> tie() {
-        return kind == Kind.PINNABLE
-                ? Optional.of(new Call.Tie(spec().id(), spec().name(), homes.getFirst()))
-                : Optional.empty();
+        if (kind != Kind.PINNABLE) {
+            return Optional.empty();
+        }
+        return Optional.of(new Call.Tie(spec().id(), spec().name(), homes.getFirst()));
     }
 
     public SwarmService spec() {
         return service.spec();
     }
 
-    /** {@return what is wrong, beginning with the service's name} */
+    /** Describes the risk for users, beginning with the service's name. */
     public String text() {
         return spec().name() + " " + kind.text;
     }
 
-    /** {@return the constraint that ties it for good; empty if none does} */
+    /** Returns the constraint that an operator can add to remove the risk, or empty if no single constraint helps. */
     public Optional<String> constraint() {
         return switch (kind) {
             case SEVERAL_HOMES -> Optional.empty();
@@ -116,11 +131,11 @@ public record Exposure(TaskMap.Service service, List<String> homes, Kind kind) {
         };
     }
 
-    /** {@return what ends it, while there is a leader} */
+    /** Returns the command or advice that removes the risk. The command needs a Swarm with a leader. */
     public String remedy() {
         String name = spec().name();
         return constraint()
-                .map(rule -> "docker service update --constraint-add " + rule + " " + name)
+                .map(constraint -> "docker service update --constraint-add " + constraint + " " + name)
                 .orElseGet(() -> "make " + name + " global, or one service for each of " + Excerpt.join(", ", homes)
                         + "; or add :ro to bind mounts that it only reads");
     }

@@ -18,18 +18,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
- * What has stopped since the Swarm has no leader, and what a force would stop.
+ * The effect of a lost Swarm leader on the services. Tasks keep running without a leader, whereas a force
+ * ({@code docker swarm init --force-new-cluster}) stops this host's tasks for half a minute. The healer uses
+ * this record to decide whether a force is worth that interruption.
  *
- * @param known whether this agent knows what ran where before
- * @param missing services of which no task runs any more, by name
- * @param running how many services still have a running task
- * @param here how many service containers run on this host, or {@link #NOT_KNOWN}
- * @param expectedBack silent managers that are away for a while, with the reason
- * @param unschedulable the missing services that no leader would start: no living node has their data or accepts them, or their
- *     restart policy is none
- * @param dispensable the other missing services that are not essential
+ * @param known whether this agent knows where the tasks ran before the leader was lost
+ * @param missing the names of the services that no longer have a running task
+ * @param running the number of services that still have a running task
+ * @param here the number of service containers on this host, if Docker has listed them
+ * @param expectedBack the unreachable managers that are probably in maintenance, each with the reason
+ * @param unschedulable the stopped services that a leader could not start, because no surviving node is eligible
+ *     and has their data, or because their restart policy is {@code none}
+ * @param dispensable the remaining stopped services that are labelled as not essential
  */
 public record Outage(
         boolean known,
@@ -43,16 +46,16 @@ public record Outage(
     /** The engine did not say. */
     public static final int NOT_KNOWN = -1;
 
-    /** An older drain does not mean maintenance: many users drain their managers for good. */
+    /** How long a drain counts as a sign of maintenance. Many users keep their managers drained permanently. */
     private static final Duration RECENT_DRAIN = Duration.ofHours(1);
 
-    private static final Duration EVERY = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
-    /** What {@link #of} and {@link DataCheck#ofForce} must know. */
-    public static final List<Need> NEEDS =
-            List.of(new Need(new Question.LivingNodes(), EVERY), new Need(new Question.Containers(), EVERY));
+    /** The queries whose results {@link #of} and {@link DataCheck#ofForce} depend on. */
+    public static final List<Need> NEEDS = List.of(
+            new Need(new Question.LivingNodes(), POLL_INTERVAL), new Need(new Question.Containers(), POLL_INTERVAL));
 
-    /** {@return the ids of the nodes that show no sign of life; none if this agent does not know the nodes} */
+    /** Returns the IDs of the unreachable nodes, or an empty set if this agent does not know the nodes. */
     public static Set<String> lostNodes(World world) {
         Survivors survivors = Survivors.of(world);
         Set<String> lost = new TreeSet<>();
@@ -63,88 +66,122 @@ public record Outage(
         return lost;
     }
 
-    /** {@return the outage of a Swarm whose leader was {@code lost} then} */
-    public static Outage of(World world, Moment lost) {
-        int here = world.value(new Question.Containers()).map(List::size).orElse(NOT_KNOWN);
+    /** Assesses the outage of a Swarm that lost its leader at the given time. */
+    public static Outage of(World world, Moment leaderLostAt) {
+        int localContainers =
+                world.value(new Question.Containers()).map(List::size).orElse(NOT_KNOWN);
         Survivors survivors = Survivors.of(world);
         if (survivors == null) {
-            return new Outage(false, List.of(), 0, here, List.of(), List.of(), List.of());
+            return new Outage(false, List.of(), 0, localContainers, List.of(), List.of(), List.of());
         }
-        TaskMap map = world.memory().tasks();
-        Set<String> living = survivors.nodes();
-        Set<String> reported = new HashSet<>(survivors.listed().getOrDefault(map.nodeId(), Set.of()));
-        Set<String> asMapped = new HashSet<>(survivors.answering());
-        asMapped.removeAll(survivors.listed().keySet());
-        for (AgentReport report : world.heard(Hosts.PRESENT)) {
-            if (report.runningServices() == null) {
-                asMapped.add(report.nodeId());
-            } else {
-                reported.addAll(report.runningServices());
-            }
-        }
-        List<String> missing = new ArrayList<>();
+        TaskMap taskMap = world.memory().tasks();
+        Set<String> survivingNodes = survivors.nodes();
+        Predicate<TaskMap.Service> stillRuns = stillRuns(world, survivors);
+        List<String> stopped = new ArrayList<>();
         List<String> unschedulable = new ArrayList<>();
-        List<String> dispensable = new ArrayList<>();
+        List<String> nonEssential = new ArrayList<>();
         int running = 0;
-        for (TaskMap.Service service : map.services()) {
+        for (TaskMap.Service service : taskMap.services()) {
             SwarmService spec = service.spec();
-            // A node that lives starts its task without a leader.
-            boolean startIsLost = !service.starting().isEmpty() && Collections.disjoint(service.starting(), living);
-            if (reported.contains(spec.id())
-                    || world.timers().signs().has(spec.id(), world)
-                    || !Collections.disjoint(service.nodes(), asMapped)) {
+            // A surviving node starts an assigned task even without a leader.
+            boolean wasStartingOnLostNode =
+                    !service.starting().isEmpty() && Collections.disjoint(service.starting(), survivingNodes);
+            if (stillRuns.test(service)) {
                 running++;
-            } else if (!service.nodes().isEmpty() || startIsLost) {
-                missing.add(spec.name());
-                List<String> homes = map.homes(service).current();
-                if (spec.oneShot()
-                        || living.stream()
-                                .noneMatch(node -> map.mayStart(service, node)
-                                        && (homes.isEmpty() || homes.contains(map.host(node))))) {
+            } else if (!service.nodes().isEmpty() || wasStartingOnLostNode) {
+                stopped.add(spec.name());
+                if (!isSchedulable(service, survivingNodes, taskMap)) {
                     unschedulable.add(spec.name());
                 } else if (!spec.isEssential()) {
-                    dispensable.add(spec.name());
+                    nonEssential.add(spec.name());
                 }
             }
         }
         return new Outage(
-                true, missing, running, here, expectedBack(world, survivors, lost), unschedulable, dispensable);
+                true,
+                stopped,
+                running,
+                localContainers,
+                findExpectedBack(world, survivors, leaderLostAt),
+                unschedulable,
+                nonEssential);
     }
 
-    private static List<String> expectedBack(World world, Survivors survivors, Moment lost) {
+    /** Returns a test for whether a service has a running task, according to the agents or to the last placement. */
+    private static Predicate<TaskMap.Service> stillRuns(World world, Survivors survivors) {
+        String localNodeId = world.memory().tasks().nodeId();
+        Set<String> reportedServices = new HashSet<>(survivors.listed().getOrDefault(localNodeId, Set.of()));
+        // A reachable node that does not report its services is assumed to run what it ran under the last leader.
+        Set<String> nodesWithoutReport = new HashSet<>(survivors.answering());
+        nodesWithoutReport.removeAll(survivors.listed().keySet());
+        for (AgentReport report : world.heard(Hosts.PRESENT)) {
+            if (report.runningServices() == null) {
+                nodesWithoutReport.add(report.nodeId());
+            } else {
+                reportedServices.addAll(report.runningServices());
+            }
+        }
+        return service -> reportedServices.contains(service.spec().id())
+                || world.timers().signs().has(service.spec().id(), world)
+                || !Collections.disjoint(service.nodes(), nodesWithoutReport);
+    }
+
+    private static boolean isSchedulable(TaskMap.Service service, Set<String> survivingNodes, TaskMap taskMap) {
+        if (service.spec().oneShot()) {
+            return false;
+        }
+        List<String> dataHosts = taskMap.homes(service).current();
+        return survivingNodes.stream()
+                .filter(node -> taskMap.mayStart(service, node))
+                .anyMatch(node -> dataHosts.isEmpty() || dataHosts.contains(taskMap.host(node)));
+    }
+
+    private static List<String> findExpectedBack(World world, Survivors survivors, Moment leaderLostAt) {
         List<String> expected = new ArrayList<>();
         for (Manager manager : world.membership().others()) {
-            // Only the engine's port proves that it is back: an agent's report could be false.
+            // Only an answer from Docker's port proves that the manager is back. An agent's report could be false.
             if (survivors.answering().contains(manager.id())) {
                 continue;
             }
             Optional<TaskMap.Node> node =
                     Optional.ofNullable(world.memory().tasks().nodes().get(manager.id()));
             node.map(TaskMap.Node::drained)
-                    .filter(at -> world.now().wall().isBefore(at.plus(RECENT_DRAIN)))
+                    .filter(drainedAt -> world.now().wall().isBefore(drainedAt.plus(RECENT_DRAIN)))
                     .map(_ -> "was drained")
-                    .or(() -> world.hosts().of(manager).flatMap(host -> host.expectedBack(lost, world.now())))
-                    .ifPresent(
-                            why -> expected.add(node.map(TaskMap.Node::address).orElse(manager.id()) + " " + why));
+                    .or(() -> world.hosts().of(manager).flatMap(host -> host.expectedBack(leaderLostAt, world.now())))
+                    .ifPresent(reason ->
+                            expected.add(node.map(TaskMap.Node::address).orElse(manager.id()) + " " + reason));
         }
         return expected.stream().sorted().toList();
     }
 
-    /** {@return whether a leader could start an essential service that has stopped} */
+    /** Returns whether a leader could start an essential service that has stopped. */
     public boolean needsLeader() {
         return missing.size() > unschedulable.size() + dispensable.size();
     }
 
-    /** {@return what runs, what does not, and what a force would stop} */
+    /** Describes for users which services run, which have stopped, and what a force would stop. */
     public String text() {
-        String services = missing.isEmpty()
-                ? running + (running == 1 ? " service ran before, and it runs" : " services ran before, and all run")
-                : "without a running task: " + Excerpt.join(", ", missing) + "; other services that run: " + running;
-        String containers =
-                here == NOT_KNOWN ? "the service containers" : here == 1 ? "1 container" : here + " containers";
-        return (known ? services : "not known what ran where")
+        return describeServices()
                 + (unschedulable.isEmpty() ? "" : "; a leader could not start " + Excerpt.join(", ", unschedulable))
                 + (dispensable.isEmpty() ? "" : "; not essential: " + Excerpt.join(", ", dispensable))
-                + "; a force would stop " + containers + " here for half a minute, and restart Docker";
+                + "; a force would stop " + describeLocalContainers() + " here for half a minute, and restart Docker";
+    }
+
+    private String describeServices() {
+        if (!known) {
+            return "not known what ran where";
+        }
+        if (missing.isEmpty()) {
+            return running + (running == 1 ? " service ran before, and it runs" : " services ran before, and all run");
+        }
+        return "without a running task: " + Excerpt.join(", ", missing) + "; other services that run: " + running;
+    }
+
+    private String describeLocalContainers() {
+        if (here == NOT_KNOWN) {
+            return "the service containers";
+        }
+        return here == 1 ? "1 container" : here + " containers";
     }
 }

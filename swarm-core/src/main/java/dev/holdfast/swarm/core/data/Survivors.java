@@ -15,43 +15,49 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is left of the {@link TaskMap} without a leader. The map can be out of date: a task moved, or its host rebooted.
+ * The nodes that are still alive in a Swarm without a leader, and the services that run on them. Docker cannot
+ * list tasks without a leader, and the saved {@link TaskMap} may be stale, so {@link Outage} and
+ * {@link DataCheck} combine the map with this live information.
  *
- * @param answering the other nodes whose engine answers
- * @param listed the ids of the services that run, by node: for this one, and for those whose own agent says so
+ * @param answering the IDs of the other nodes whose Docker daemon has recently answered a probe
+ * @param listed the IDs of the running services by node ID, for this node and for each node whose agent reports
+ *     them
  */
 record Survivors(Set<String> answering, Map<String, Set<String>> listed) {
 
-    /** {@return null if it is not known what ran where, or what runs here} */
+    /** Returns the surviving nodes, provided that both the last task placement and the local containers are known. */
     static @Nullable Survivors of(World world) {
-        TaskMap map = world.memory().tasks();
-        List<TaskContainer> here = world.value(new Question.Containers()).orElse(null);
-        if (here == null || map.nodeId().isEmpty() || !map.nodeId().equals(world.nodeId())) {
+        TaskMap taskMap = world.memory().tasks();
+        List<TaskContainer> localContainers =
+                world.value(new Question.Containers()).orElse(null);
+        if (localContainers == null
+                || taskMap.nodeId().isEmpty()
+                || !taskMap.nodeId().equals(world.nodeId())) {
             return null;
         }
-        Map<String, Set<String>> listed = new HashMap<>();
+        Map<String, Set<String>> servicesByNode = new HashMap<>();
         for (AgentReport report : world.heard(Hosts.PRESENT)) {
-            if (report.runningServices() != null && speaksFor(report.agent(), report.nodeId(), world)) {
-                listed.put(report.nodeId(), report.runningServices());
+            if (report.runningServices() != null && isAgentOfNode(report.agent(), report.nodeId(), world)) {
+                servicesByNode.put(report.nodeId(), report.runningServices());
             }
         }
-        listed.put(map.nodeId(), TaskContainer.runningServices(here));
-        return new Survivors(
-                map.nodes().keySet().stream()
-                        .filter(id -> world.timers().signs().has(id, world))
-                        .collect(Collectors.toSet()),
-                listed);
+        servicesByNode.put(taskMap.nodeId(), TaskContainer.runningServices(localContainers));
+        Set<String> reachable = taskMap.nodes().keySet().stream()
+                .filter(id -> world.timers().signs().has(id, world))
+                .collect(Collectors.toSet());
+        return new Survivors(reachable, servicesByNode);
     }
 
-    private static boolean speaksFor(String agent, String nodeId, World world) {
+    /** Returns whether the agent runs at the node's address. An agent is trusted only about its own node. */
+    private static boolean isAgentOfNode(String agent, String nodeId, World world) {
         TaskMap.Node node = world.memory().tasks().nodes().get(nodeId);
         return node != null && world.hosts().isAt(agent, node.address());
     }
 
-    /** {@return the living nodes, with this one} */
+    /** Returns the IDs of all surviving nodes, including this node. */
     Set<String> nodes() {
-        Set<String> all = new HashSet<>(answering);
-        all.addAll(listed.keySet());
-        return all;
+        Set<String> ids = new HashSet<>(answering);
+        ids.addAll(listed.keySet());
+        return ids;
     }
 }

@@ -1,4 +1,7 @@
-/** What runs where, and what keeps a service with its data. */
+/**
+ * Protects services with local volumes from being restarted on a host that lacks their data, and assesses which
+ * services have stopped while the Swarm has no leader.
+ */
 @NullMarked
 package dev.holdfast.swarm.core.data;
 

@@ -16,7 +16,6 @@ import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,42 +23,49 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What is wrong with labels and addresses, and what to write instead. */
+/**
+ * Produces the {@link Finding}s about virtual addresses that follow services: addresses that no container
+ * serves, published ports that do not answer, and mistakes in the {@code holdfast.address} label with which a
+ * container claims an address.
+ */
 public final class AddressFindings {
-    /** A port is silent for a moment whenever its task is replaced. */
-    private static final Duration SILENT_FOR = Duration.ofSeconds(9);
+    /** How long a port must be unreachable before it is reported. Every replacement of a task causes a short gap. */
+    private static final Duration PORT_GRACE_PERIOD = Duration.ofSeconds(9);
 
     private AddressFindings() {}
 
-    /** {@return the findings} Only a manager with a leader sees the mistakes in a service's own settings. */
+    /** Returns the current findings. Mistakes in a service's spec are only visible on a manager with a leader. */
     public static List<Finding> of(World world) {
         List<ServiceAddress> addresses = ServiceAddress.all(world);
         Set<String> allowed = addresses.stream().map(ServiceAddress::address).collect(Collectors.toSet());
-        return Stream.of(
-                        addresses.stream().flatMap(address -> ofAddress(address, world)),
-                        world.following().routers().stream().flatMap(router -> ofRouter(router, world)),
-                        world.following().containers().stream()
-                                .flatMap(container -> ofContainer(
-                                        container, allowed, world.following().self())),
-                        world.value(new Question.Services()).stream()
-                                .flatMap(all -> all.services().stream())
-                                .flatMap(service -> ofService(service, allowed)))
+        Following local = world.following();
+        Stream<Finding> addressFindings = addresses.stream().flatMap(address -> checkAddress(address, world));
+        Stream<Finding> routerFindings = local.routers().stream().flatMap(router -> checkRouter(router, world));
+        Stream<Finding> containerFindings = local.containers().stream()
+                .flatMap(container ->
+                        checkContainer(container, allowed, world.following().self()));
+        Stream<Finding> serviceFindings = services(world).flatMap(service -> checkService(service, allowed));
+        return Stream.of(addressFindings, routerFindings, containerFindings, serviceFindings)
                 .flatMap(Function.identity())
                 .distinct()
                 .limit(Serving.MAX_ADDRESSES)
                 .toList();
     }
 
-    private static Stream<Finding> ofAddress(ServiceAddress one, World world) {
-        String address = one.address();
+    private static Stream<SwarmService> services(World world) {
+        return world.value(new Question.Services()).stream().flatMap(workload -> workload.services().stream());
+    }
+
+    private static Stream<Finding> checkAddress(ServiceAddress status, World world) {
+        String address = status.address();
         List<String> services = ServiceAddress.claims(world, address)
                 .map(Claim::service)
                 .distinct()
                 .sorted()
                 .toList();
-        Stream.Builder<Finding> found = Stream.builder();
+        Stream.Builder<Finding> findings = Stream.builder();
         if (services.size() > 1) {
-            found.add(
+            findings.add(
                     new Finding(
                             Code.ADDRESS_CLAIMED_TWICE,
                             address,
@@ -67,17 +73,17 @@ public final class AddressFindings {
                             List.of(
                                     "Give each service its own address in holdfast.address, after: sudo holdfast address allow ADDRESS")));
         }
-        State best = Serving.bestState(ServiceAddress.claims(world, address));
-        if (best == State.UNHEALTHY) {
-            found.add(new Finding(
+        State bestState = Serving.bestState(ServiceAddress.claims(world, address));
+        boolean agentJustStarted = world.timers().started().isWithin(Hosts.PRESENT, world.now());
+        if (bestState == State.UNHEALTHY) {
+            findings.add(new Finding(
                     Code.HEALTH_CHECK_FAILS,
                     address,
-                    "The health check of " + one.service() + " fails on every host. " + address
+                    "The health check of " + status.service() + " fails on every host. " + address
                             + " stays on a host where it runs, but clients may get no answer.",
                     List.of("docker inspect --format '{{json .State.Health}}' CONTAINER   # shows why it fails")));
-        } else if (State.UNHEALTHY.isBetterThan(best)
-                && !world.timers().started().isWithin(Hosts.PRESENT, world.now())) {
-            found.add(new Finding(
+        } else if (State.UNHEALTHY.isBetterThan(bestState) && !agentJustStarted) {
+            findings.add(new Finding(
                     Code.ADDRESS_NOT_SERVED,
                     address,
                     "No container is ready for " + address + ".",
@@ -86,110 +92,123 @@ public final class AddressFindings {
                                     + "   # one must run and be healthy",
                             "sudo holdfast address remove " + address + "   # if it is no longer needed")));
         }
-        return found.build();
+        return findings.build();
     }
 
-    private static Stream<Finding> ofRouter(Router router, World world) {
-        Following following = world.following();
-        String self = following.self();
+    private static Stream<Finding> checkRouter(Router router, World world) {
+        Following local = world.following();
+        String host = local.self();
         if (router.kind() == Kind.UNUSABLE) {
             return Stream.of(new Finding(
                     Code.ADDRESS_UNUSABLE,
                     router.address(),
-                    router.address() + " can't follow a label on " + self
+                    router.address() + " can't follow a label on " + host
                             + ": another instance has the address or its router id, or none has its IP version.",
                     List.of(
                             "sudo holdfast address remove " + router.address(),
-                            "sudo holdfast address allow " + router.address() + "   # on " + self)));
+                            "sudo holdfast address allow " + router.address() + "   # on " + host)));
         }
-        return Stream.ofNullable(following.standings().get(router.address()))
-                .filter(standing -> standing.lag().latest() == Following.Comparison.BEHIND
-                        && !standing.lag().missing().isEmpty()
-                        && !standing.lag().since().isWithin(SILENT_FOR, world.now()))
-                .filter(standing -> standing.owner() != null
-                        ? following.report().state(router.address()) == State.READY
-                        : isMeantToServe(standing.lag().missing(), world))
-                .map(standing -> new Finding(
+        return Stream.ofNullable(local.standings().get(router.address()))
+                .filter(rating -> hasLastingPortFailure(rating.lag(), world))
+                .filter(rating -> isExpectedToServe(router, rating, world))
+                .map(rating -> new Finding(
                         Code.PORTS_SILENT,
-                        self,
-                        self + " leaves " + router.address() + " to another host: " + standing.why() + ".",
+                        host,
+                        host + " leaves " + router.address() + " to another host: " + rating.why() + ".",
                         List.of(
-                                "docker ps   # on " + self + ": does the task run?",
+                                "docker ps   # on " + host + ": does the task run?",
                                 "sysctl net.ipv4.ip_forward   # must be 1; also check the firewall")));
     }
 
-    /** A global service may be kept from some nodes on purpose. A worker can't tell, so the managers report its faults. */
-    private static boolean isMeantToServe(Collection<Integer> ports, World world) {
-        return !world.engine().is(SwarmState.WORKER) && !ports.stream().allMatch(port -> isKeptAway(port, world));
+    private static boolean hasLastingPortFailure(Following.Lag ports, World world) {
+        return ports.latest() == Following.Comparison.BEHIND
+                && !ports.missing().isEmpty()
+                && !ports.since().isWithin(PORT_GRACE_PERIOD, world.now());
     }
 
-    private static boolean isKeptAway(int port, World world) {
-        Set<String> ids = world.value(new Question.Services()).stream()
-                .flatMap(all -> all.services().stream())
+    /** Returns whether the unreachable ports should answer on this host. */
+    private static boolean isExpectedToServe(Router router, Following.Standing rating, World world) {
+        if (rating.owner() != null) {
+            return world.following().report().state(router.address()) == State.READY;
+        }
+        // Constraints may keep a global service off this node on purpose. Only a manager can read them.
+        return !world.engine().is(SwarmState.WORKER)
+                && !rating.lag().missing().stream().allMatch(port -> isExcludedByConstraints(port, world));
+    }
+
+    /** Returns whether services publish the port in host mode, but none of them may run on this node. */
+    private static boolean isExcludedByConstraints(int port, World world) {
+        Set<String> serviceIds = services(world)
                 .filter(service -> service.ports().contains(new SwarmService.PublishedPort("tcp", port, false)))
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
-        return !ids.isEmpty()
+        return !serviceIds.isEmpty()
                 && world.memory().tasks().services().stream()
-                        .noneMatch(service -> ids.contains(service.spec().id()) && service.fits(world.nodeId()));
+                        .noneMatch(service -> serviceIds.contains(service.spec().id()) && service.fits(world.nodeId()));
     }
 
-    private static Stream<Finding> ofContainer(Claimant container, Set<String> allowed, String host) {
+    private static Stream<Finding> checkContainer(Claimant container, Set<String> allowed, String host) {
         String name = container.service();
-        Stream<String> wanted = Claimant.addressesIn(container.label()).stream().filter(allowed::contains);
+        Stream<String> claimedAddresses =
+                Claimant.addressesIn(container.label()).stream().filter(allowed::contains);
         if (container.inherited()) {
-            return wanted.map(address -> new Finding(
+            return claimedAddresses.map(address -> new Finding(
                     Code.ADDRESS_LABEL_MISPLACED,
                     name,
                     name + " does not get " + address + ", because its label holdfast.address comes from its image.",
                     List.of("Build the image without that label. If it should get the address, label the container.")));
         }
         return Stream.concat(
-                ofLabel(name, container.label(), allowed),
-                wanted.flatMap(address -> ofBindings(container, address, host).stream()));
+                checkLabel(name, container.label(), allowed),
+                claimedAddresses.flatMap(address -> checkBindings(container, address, host).stream()));
     }
 
-    private static Optional<Finding> ofBindings(Claimant container, String address, String host) {
+    private static Optional<Finding> checkBindings(Claimant container, String address, String host) {
         InetAddress literal = InetAddress.ofLiteral(address);
-        Optional<Integer> missing = container.mainPortMissingAt(literal);
-        // Docker takes the ports from a container that stops.
+        Optional<Integer> missingPort = container.mainPortMissingAt(literal);
+        // Docker removes the port bindings of a stopping container, so their absence is not a mistake.
         if (!container.state().isBetterThan(State.STOPPING)
-                || (missing.isEmpty() && container.isReachableAt(literal))) {
+                || (missingPort.isEmpty() && container.isReachableAt(literal))) {
             return Optional.empty();
         }
-        String port = missing.map(String::valueOf).orElse("PORT");
+        String port = missingPort.map(String::valueOf).orElse("PORT");
+        String remedy = "Under ports, write { target: TARGET, published: " + port + ", mode: host }";
+        if (container.taskId().isEmpty()) {
+            remedy = "Under ports, write \"" + port + ":TARGET\" with no address in front, or with " + address;
+        }
         return Optional.of(new Finding(
                 Code.ADDRESS_NOT_PUBLISHED,
                 container.service(),
                 "Clients can't reach " + container.service() + " on " + host + " at " + address + ": "
-                        + missing.map(number -> "port " + number + " is not").orElse("no port is")
+                        + missingPort
+                                .map(number -> "port " + number + " is not")
+                                .orElse("no port is")
                         + " published there.",
-                List.of(
-                        container.taskId().isEmpty()
-                                ? "Under ports, write \"" + port + ":TARGET\" with no address in front, or with "
-                                        + address
-                                : "Under ports, write { target: TARGET, published: " + port + ", mode: host }")));
+                List.of(remedy)));
     }
 
-    private static Stream<Finding> ofLabel(String service, String label, Set<String> allowed) {
+    private static Stream<Finding> checkLabel(String service, String label, Set<String> allowed) {
         return Claimant.addressesIn(label).stream()
                 .filter(address -> !allowed.contains(address))
-                .map(address -> AdvertiseAddress.literal(address) == null
-                        ? new Finding(
-                                Code.ADDRESS_NOT_ALLOWED,
-                                service,
-                                "The label holdfast.address of " + service + " is not an IP address.",
-                                List.of(
-                                        "Write it without a prefix length or a port, as in holdfast.address: 10.0.0.53"))
-                        : new Finding(
-                                Code.ADDRESS_NOT_ALLOWED,
-                                service,
-                                service + " claims " + address + ", which is not allowed.",
-                                List.of("sudo holdfast address allow " + address
-                                        + "   # if it is free; otherwise change the label")));
+                .map(address -> notAllowed(service, address));
     }
 
-    private static Stream<Finding> ofService(SwarmService service, Set<String> allowed) {
+    private static Finding notAllowed(String service, String address) {
+        if (AdvertiseAddress.literal(address) == null) {
+            return new Finding(
+                    Code.ADDRESS_NOT_ALLOWED,
+                    service,
+                    "The label holdfast.address of " + service + " is not an IP address.",
+                    List.of("Write it without a prefix length or a port, as in holdfast.address: 10.0.0.53"));
+        }
+        return new Finding(
+                Code.ADDRESS_NOT_ALLOWED,
+                service,
+                service + " claims " + address + ", which is not allowed.",
+                List.of("sudo holdfast address allow " + address + "   # if it is free; otherwise change the label"));
+    }
+
+    private static Stream<Finding> checkService(SwarmService service, Set<String> allowed) {
         String name = service.name();
         if (service.claim().isEmpty()) {
             return Stream.ofNullable(service.labels().get(Claimant.LABEL))
@@ -201,20 +220,21 @@ public final class AddressFindings {
                                     List.of(
                                             "Move it to labels, beside image. With docker service create, use --container-label.")));
         }
-        List<String> inHostMode = service.ports().stream()
+        List<String> ingressPortRemedies = service.ports().stream()
                 .filter(SwarmService.PublishedPort::ingress)
                 .map(port -> "Under ports, write { target: PORT, published: " + port.port() + ", protocol: "
                         + port.protocol() + ", mode: host }")
                 .limit(Serving.MAX_PORTS)
                 .toList();
-        return Stream.concat(
-                ofLabel(name, service.claim().get(), allowed),
-                inHostMode.isEmpty()
-                        ? Stream.empty()
-                        : Stream.of(new Finding(
-                                Code.ADDRESS_HIDES_CLIENT,
-                                name,
-                                name + " has its own address, but an ingress port hides its clients' addresses.",
-                                inHostMode)));
+        Stream<Finding> labelFindings = checkLabel(name, service.claim().get(), allowed);
+        if (ingressPortRemedies.isEmpty()) {
+            return labelFindings;
+        }
+        Finding hidesClients = new Finding(
+                Code.ADDRESS_HIDES_CLIENT,
+                name,
+                name + " has its own address, but an ingress port hides its clients' addresses.",
+                ingressPortRemedies);
+        return Stream.concat(labelFindings, Stream.of(hidesClients));
     }
 }

@@ -2,17 +2,21 @@ package dev.holdfast.swarm.core.finding;
 
 import java.util.Optional;
 
-/** Says in general terms what a kind of finding means for clients, and what to do about it. No remedy here has text from another host. */
+/**
+ * Generic texts for each {@link Code}: the impact on clients, and the remedy. Alerts and findings from other
+ * hosts use these remedies. They are constants because operators paste remedies into a shell, so a remedy must
+ * never contain a command that another host supplied.
+ */
 public final class Advice {
     private Advice() {}
 
-    /** Returns what clients notice; empty if the finding does not affect them by itself. */
-    public static Optional<String> impact(Finding found) {
-        String clients = "Clients of " + found.subject();
-        if (found.code().isOutage()) {
+    /** Describes the impact on clients, or returns empty if the finding does not affect clients directly. */
+    public static Optional<String> impact(Finding finding) {
+        String clients = "Clients of " + finding.subject();
+        if (finding.code().isOutage()) {
             return Optional.of(clients + " get no answer.");
         }
-        return switch (found.code()) {
+        return switch (finding.code()) {
             case TWO_MASTERS, ADDRESS_CONFLICT -> Optional.of(clients + " may reach the wrong host.");
             case SERVICES_NOT_WHOLE, SERVICE_UNREACHED, NETWORK_BROKEN -> Optional.of(clients + " may get no answer.");
             case DATA_LEFT_BEHIND -> Optional.of(clients + " do not see their earlier data.");
@@ -20,12 +24,12 @@ public final class Advice {
         };
     }
 
-    /** Returns the remedy for a reader who is not on the host that has the exact commands. */
+    /** Returns the generic remedy, followed by a pointer to the host whose status shows the exact commands. */
     public static String remedy(Code code, String host) {
         return remedy(code) + " Details: holdfast status on " + host + ".";
     }
 
-    /** Returns the one thing to do. */
+    /** Returns the generic remedy for findings with the given code. */
     public static String remedy(Code code) {
         return switch (code) {
             case TWO_MASTERS -> "Allow IP protocol 112 between the hosts, and give them the same VRRP settings.";

@@ -3,7 +3,11 @@ package dev.holdfast.swarm.core.finding;
 import java.util.Arrays;
 import java.util.Locale;
 
-/** What can be wrong with a host or between hosts. Status, page, doctor and metrics all use these names, and the reference has the comments. */
+/**
+ * The kinds of problem that a {@link Finding} can report. The status, the web page, {@code holdfast doctor} and
+ * the metrics identify a problem by its {@link #label}. The comments on the constants are also the descriptions
+ * in {@code docs/reference/findings.md}.
+ */
 public enum Code {
     /** Two hosts are MASTER of one virtual address. */
     TWO_MASTERS(Severity.ERROR),
@@ -175,26 +179,26 @@ public enum Code {
     /** If one more manager fails, the Swarm loses its leader. */
     NO_MANAGER_MAY_FAIL(Severity.WARNING);
 
-    /** How bad it is. */
+    /** The severity of a finding, the most severe first. */
     public enum Severity {
         /** Something does not work, or will not when it is needed. */
         ERROR,
         /** Something may not work. */
         WARNING;
 
-        /** {@return its name for people and programs} */
+        /** Returns the lower-case name that appears in text and JSON output. */
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** Whose finding it is. */
+    /** Where a finding is detected, which determines whether reports from several hosts describe the same problem. */
     public enum Scope {
-        /** Hosts that name the same subject mean the same fault. */
+        /** Reports with the same subject describe the same problem, whichever host they come from. */
         CLUSTER,
-        /** Each host has its own subject of that name. */
+        /** The subject is local to a host, such as a hook, so each host's report is a separate problem. */
         HOST,
-        /** The agent does not look for it. */
+        /** Only {@code holdfast doctor} checks for the problem; the running agent does not. */
         DOCTOR
     }
 
@@ -220,6 +224,7 @@ public enum Code {
         return scope;
     }
 
+    /** Returns the code with the given label, or {@link #OTHER} if this version does not know the label. */
     public static Code of(String label) {
         return Arrays.stream(values())
                 .filter(kind -> kind.label.equals(label))
@@ -227,12 +232,11 @@ public enum Code {
                 .orElse(OTHER);
     }
 
-    /** {@return how bad it is} */
     public Severity severity() {
         return severity;
     }
 
-    /** {@return its name for people and programs, for example {@code two-masters}} */
+    /** Returns the name that appears in text, JSON and metrics, for example {@code two-masters}. */
     public String label() {
         return label;
     }

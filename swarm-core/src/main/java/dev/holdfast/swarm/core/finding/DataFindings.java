@@ -24,133 +24,160 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Services that are, or could be, parted from their data. */
+/**
+ * Produces the {@link Finding}s about services with local data. Swarm's scheduler ignores volumes, so a service
+ * may be at risk of moving away from its data, may have moved already, or may be waiting for the host with its
+ * data. The findings also show the pins (temporary placement constraints) and drains with which Holdfast
+ * protects data.
+ */
 public final class DataFindings {
 
-    /** Of each kind. The others are only named. */
-    private static final int MAX_IN_FULL = 20;
+    /** Maximum number of detailed findings per code. Further subjects are listed in one summary finding. */
+    private static final int MAX_DETAILED_FINDINGS = 20;
 
-    /** After a force. Advice to tie a service would only race its pin. */
-    private static final Duration PINNED_WITHIN = Duration.ofMinutes(1);
+    /** How long after a force no constraint is suggested for a service that Holdfast is about to pin. */
+    private static final Duration PIN_GRACE_PERIOD = Duration.ofMinutes(1);
 
-    private static final Pattern NAMES_A_HOST =
+    private static final Pattern HOST_CONSTRAINT =
             Pattern.compile("(?i)\\s*(node\\.(id|ip|hostname)|(node|engine)\\.labels\\.[^=!]+)\\s*==.*");
 
     private DataFindings() {}
 
-    /** {@return the findings from one look at an engine, without an agent} */
+    /** Returns the findings for a single snapshot of Docker, for callers that run without an agent. */
     public static List<Finding> of(
-            SwarmSnapshot seen, ApiReply<Workload> workload, ApiReply<List<TaskContainer>> containers, Moment now) {
+            SwarmSnapshot snapshot, ApiReply<Workload> workload, ApiReply<List<TaskContainer>> containers, Moment now) {
         SwarmConfig config =
                 new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of());
         return of(World.start(now, Settings.of(config), Memory.EMPTY)
-                .after(new Observation.Answered<>(new Question.Poll(), new Engine.Reading(seen, "", false), now, now))
+                .after(new Observation.Answered<>(
+                        new Question.Poll(), new Engine.Reading(snapshot, "", false), now, now))
                 .after(new Observation.Answered<>(new Question.Containers(), containers, now, now))
                 .after(new Observation.Answered<>(new Question.Services(), workload, now, now)));
     }
 
+    /** Returns the current findings. The list is empty unless this node is a manager with a leader. */
     public static List<Finding> of(World world) {
-        TaskMap map = world.memory().tasks();
-        if (!map.nodeId().equals(world.nodeId()) || !world.hasLeader()) {
+        TaskMap taskMap = world.memory().tasks();
+        if (!taskMap.nodeId().equals(world.nodeId()) || !world.hasLeader()) {
             return List.of();
         }
-        // A new leader needs some seconds to hear the living nodes, and more to list their tasks.
-        List<SwarmNode> nodes = world.nodes();
-        List<String> notAway = nodes.stream()
+        List<Finding> findings = new ArrayList<>(checkPlacements(world, taskMap));
+        findings.addAll(checkDrainedNodes(world, taskMap));
+        findings.addAll(checkUnpinnedServices(world, taskMap));
+        Map<Code, List<Finding>> byCode =
+                findings.stream().collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()));
+        return byCode.values().stream().flatMap(DataFindings::truncate).toList();
+    }
+
+    private static List<Finding> checkPlacements(World world, TaskMap taskMap) {
+        // A new leader lists healthy nodes as "unknown" for some seconds, so these nodes count as available.
+        List<String> availableHosts = world.nodes().stream()
                 .filter(node -> node.isUnknown() || (node.isReady() && node.isActive()))
-                .map(node -> map.host(node.id()))
+                .map(node -> taskMap.host(node.id()))
                 .toList();
-        List<Finding> all = new ArrayList<>();
-        for (TaskMap.Service service : map.services()) {
-            Homes homes = map.homes(service);
-            if (homes.left().size() == 1
-                    && !map.runs(service)
-                    && isTiedTo(service.spec(), homes.left().getFirst())) {
-                // It is on its way back.
-                all.add(waiting(service.spec(), homes.left().getFirst(), map));
+        List<Finding> findings = new ArrayList<>();
+        for (TaskMap.Service service : taskMap.services()) {
+            Homes dataHosts = taskMap.homes(service);
+            if (dataHosts.left().size() == 1
+                    && !taskMap.runs(service)
+                    && isConstrainedTo(service.spec(), dataHosts.left().getFirst())) {
+                // The operator has constrained the service back to the host with its original data.
+                findings.add(waitingFinding(service.spec(), dataHosts.left().getFirst(), taskMap));
                 continue;
             }
-            if (!homes.left().isEmpty()) {
-                all.add(moved(service.spec(), homes, map));
+            if (!dataHosts.left().isEmpty()) {
+                findings.add(movedFinding(service.spec(), dataHosts, taskMap));
             }
-            if (waits(service, map) && !notAway.containsAll(homes.current())) {
-                all.add(waiting(service.spec(), homes.current().getFirst(), map));
+            if (isWaitingForHost(service, taskMap) && !availableHosts.containsAll(dataHosts.current())) {
+                findings.add(waitingFinding(service.spec(), dataHosts.current().getFirst(), taskMap));
             } else if (service.spec().isPinned()) {
-                all.add(pinned(service.spec()));
+                findings.add(pinnedFinding(service.spec()));
             }
         }
-        nodes.stream()
+        return findings;
+    }
+
+    private static List<Finding> checkDrainedNodes(World world, TaskMap taskMap) {
+        return world.nodes().stream()
                 .filter(SwarmNode::isDrainedByHoldfast)
+                // Skip the stale entry of a host that has rejoined under a new node ID.
                 .filter(node -> node.isReady()
-                        || map.nodes().values().stream()
-                                .noneMatch(other ->
-                                        other.lost() == null && other.host().equals(map.host(node.id()))))
-                .forEach(node -> all.add(new Finding(
+                        || findLiveNode(taskMap.host(node.id()), taskMap).isEmpty())
+                .map(node -> new Finding(
                         Code.NODE_DRAINED,
                         node.hostname(),
                         "Holdfast has drained node " + node.hostname()
                                 + " until its old tasks have ended, so that no volume gets two writers.",
-                        List.of())));
-        Set<String> soonPinned = soonPinned(world);
-        Exposure.all(map).stream()
-                .filter(one -> one.mayMoveTo(map.nodes().keySet(), map)
-                        && !soonPinned.contains(one.spec().id()))
-
-                // Its remedy would tie a service that was moved to the empty volume.
-                .filter(one -> map.homes(one.service()).left().isEmpty())
-                .forEach(one -> all.add(exposed(one)));
-        return all.stream()
-                .collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()))
-                .values()
-                .stream()
-                .flatMap(DataFindings::shortened)
+                        List.of()))
                 .toList();
     }
 
-    private static Set<String> soonPinned(World world) {
+    private static Optional<TaskMap.Node> findLiveNode(String host, TaskMap taskMap) {
+        return taskMap.nodes().values().stream()
+                .filter(node -> node.host().equals(host) && node.lost() == null)
+                .findFirst();
+    }
+
+    private static List<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
+        Set<String> aboutToBePinned = findServicesAboutToBePinned(world);
+        return Exposure.all(taskMap).stream()
+                .filter(risk -> risk.mayMoveTo(taskMap.nodes().keySet(), taskMap))
+                .filter(risk -> !aboutToBePinned.contains(risk.spec().id()))
+                // For a service that has already moved, the remedy would constrain it to the empty volume.
+                .filter(risk -> taskMap.homes(risk.service()).left().isEmpty())
+                .map(DataFindings::notPinnedFinding)
+                .toList();
+    }
+
+    private static Set<String> findServicesAboutToBePinned(World world) {
         return world.history().last(Action.FORCE).stream()
-                .filter(force -> force.ended().isWithin(PINNED_WITHIN, world.now()))
+                .filter(force -> force.ended().isWithin(PIN_GRACE_PERIOD, world.now()))
                 .flatMap(force -> ((Call.Force) force.call()).pins().stream())
                 .map(Call.Tie::serviceId)
                 .collect(Collectors.toSet());
     }
 
-    private static Stream<Finding> shortened(List<Finding> alike) {
-        List<String> more =
-                alike.stream().skip(MAX_IN_FULL).map(Finding::subject).toList();
-        return more.isEmpty()
-                ? alike.stream()
-                : Stream.concat(
-                        alike.stream().limit(MAX_IN_FULL),
-                        Stream.of(new Finding(
-                                alike.getFirst().code(),
-                                Finding.SWARM,
-                                "What is said of " + alike.getFirst().subject() + " also holds for "
-                                        + Excerpt.join(", ", more) + ".",
-                                List.of())));
+    private static Stream<Finding> truncate(List<Finding> findings) {
+        List<String> omittedSubjects = findings.stream()
+                .skip(MAX_DETAILED_FINDINGS)
+                .map(Finding::subject)
+                .toList();
+        if (omittedSubjects.isEmpty()) {
+            return findings.stream();
+        }
+        Finding first = findings.getFirst();
+        String text =
+                "What is said of " + first.subject() + " also holds for " + Excerpt.join(", ", omittedSubjects) + ".";
+        Finding summary = new Finding(first.code(), Finding.SWARM, text, List.of());
+        return Stream.concat(findings.stream().limit(MAX_DETAILED_FINDINGS), Stream.of(summary));
     }
 
-    private static Finding exposed(Exposure one) {
+    private static Finding notPinnedFinding(Exposure risk) {
         List<String> remedy = new ArrayList<>();
-        one.constraint()
-                .ifPresent(rule ->
-                        remedy.add("in the stack file: deploy: { placement: { constraints: [" + rule + "] } }"));
-        remedy.add(one.remedy());
+        risk.constraint()
+                .ifPresent(constraint ->
+                        remedy.add("in the stack file: deploy: { placement: { constraints: [" + constraint + "] } }"));
+        remedy.add(risk.remedy());
         remedy.add("or, if that data is shared or may go: deploy: { labels: [holdfast.data=movable] }");
-        String effect = one.kind() == Exposure.Kind.PINNABLE
-                ? " on " + one.homes().getFirst()
-                        + ". If that host fails while there is a quorum, Swarm starts it elsewhere without its data."
-                : ". Swarm could start it without its data, so Holdfast may not heal a lost quorum by itself.";
-        return new Finding(Code.DATA_NOT_PINNED, one.spec().name(), "Service " + one.text() + effect, remedy);
+        String effect;
+        if (risk.kind() == Exposure.Kind.PINNABLE) {
+            effect = " on " + risk.homes().getFirst()
+                    + ". If that host fails while there is a quorum, Swarm starts it elsewhere without its data.";
+        } else {
+            effect = ". Swarm could start it without its data, so Holdfast may not heal a lost quorum by itself.";
+        }
+        return new Finding(Code.DATA_NOT_PINNED, risk.spec().name(), "Service " + risk.text() + effect, remedy);
     }
 
-    private static Finding pinned(SwarmService spec) {
+    private static Finding pinnedFinding(SwarmService spec) {
         return new Finding(
                 Code.DATA_PINNED,
                 spec.name(),
@@ -161,108 +188,110 @@ public final class DataFindings {
                         + "   # only if it stays Pending although its host is back"));
     }
 
-    private static boolean waits(TaskMap.Service service, TaskMap map) {
-        List<String> homes = map.homes(service).current();
-        return homes.size() == 1
-                && !map.runs(service)
-                && !service.spec().oneShot()
-                && !hostRules(service.spec()).isEmpty()
-                && map.nodes().values().stream()
-                        .noneMatch(node -> node.lost() == null
-                                && node.active()
-                                && (service.fits(node.id()) || homes.contains(node.host())));
+    private static boolean isWaitingForHost(TaskMap.Service service, TaskMap taskMap) {
+        List<String> dataHosts = taskMap.homes(service).current();
+        boolean stopped = !taskMap.runs(service) && !service.spec().oneShot();
+        boolean boundToOneHost =
+                dataHosts.size() == 1 && !hostConstraints(service.spec()).isEmpty();
+        if (!stopped || !boundToOneHost) {
+            return false;
+        }
+        return taskMap.nodes().values().stream()
+                .filter(node -> node.lost() == null && node.active())
+                .noneMatch(node -> service.fits(node.id()) || dataHosts.contains(node.host()));
     }
 
-    private static boolean isTiedTo(SwarmService spec, String host) {
-        return hostRules(spec).contains(SwarmService.constraintFor(host));
+    private static boolean isConstrainedTo(SwarmService spec, String host) {
+        return hostConstraints(spec).contains(SwarmService.constraintFor(host));
     }
 
-    private static Finding waiting(SwarmService spec, String home, TaskMap map) {
-        List<String> remedy = new ArrayList<>(makeAvailable(home, map));
+    private static Finding waitingFinding(SwarmService spec, String dataHost, TaskMap taskMap) {
+        List<String> remedy = new ArrayList<>(stepsToMakeAvailable(dataHost, taskMap));
         remedy.add("or start it elsewhere without its data:");
-        remedy.add(update(spec, hostRules(spec), abandon(List.of(home))));
-        return new Finding(
-                Code.WAITS_FOR_HOST,
-                spec.name(),
-                "Service " + spec.name() + " waits for " + home + ", which has its data."
-                        + (spec.isPinned()
-                                ? " Holdfast has pinned it there, which costs its docker service rollback. A docker stack deploy removes the pin."
-                                : ""),
-                remedy);
+        remedy.add(updateCommand(spec, hostConstraints(spec), abandonOption(List.of(dataHost))));
+        String text = "Service " + spec.name() + " waits for " + dataHost + ", which has its data.";
+        if (spec.isPinned()) {
+            text +=
+                    " Holdfast has pinned it there, which costs its docker service rollback. A docker stack deploy removes the pin.";
+        }
+        return new Finding(Code.WAITS_FOR_HOST, spec.name(), text, remedy);
     }
 
-    /** Docker's CLI may restart a service with any update, so each way out ties it. */
-    private static Finding moved(SwarmService spec, Homes homes, TaskMap map) {
-        String old = String.join(", ", homes.left());
-        if (homes.returned() && homes.current().size() == 1) {
-            String home = homes.current().getFirst();
+    /**
+     * Reports a service that has left data on another host. Any {@code docker service update} may restart the
+     * service, so the suggested commands also constrain the service to the chosen host.
+     */
+    private static Finding movedFinding(SwarmService spec, Homes dataHosts, TaskMap taskMap) {
+        String formerHosts = String.join(", ", dataHosts.left());
+        if (dataHosts.returned() && dataHosts.current().size() == 1) {
+            String dataHost = dataHosts.current().getFirst();
+            String constraint = hostConstraints(spec).isEmpty() ? constraintOption(dataHost, taskMap) : "";
             return new Finding(
                     Code.DATA_LEFT_BEHIND,
                     spec.name(),
-                    "Service " + spec.name() + " is back with its data on " + home
-                            + ". What it wrote meanwhile is in a volume on " + old + ".",
+                    "Service " + spec.name() + " is back with its data on " + dataHost
+                            + ". What it wrote meanwhile is in a volume on " + formerHosts + ".",
                     List.of(
                             "copy what you need from there, then:",
-                            update(
-                                    spec,
-                                    List.of(),
-                                    (hostRules(spec).isEmpty() ? tie(home, map) : "") + abandon(homes.left()))));
+                            updateCommand(spec, List.of(), constraint + abandonOption(dataHosts.left()))));
         }
         List<String> remedy = new ArrayList<>();
-        String stay = "";
+        String stayOption = "";
 
-        if (homes.current().size() == 1) {
-            String home = homes.left().getFirst();
-
-            remedy.add("to go back to the data on " + home + ", without what was written since:");
-            remedy.addAll(makeAvailable(home, map));
-
-            remedy.add(update(spec, hostRules(spec), tie(home, map)));
-
-            stay = hostRules(spec).isEmpty() ? tie(homes.current().getFirst(), map) : "";
+        if (dataHosts.current().size() == 1) {
+            String dataHost = dataHosts.left().getFirst();
+            remedy.add("to go back to the data on " + dataHost + ", without what was written since:");
+            remedy.addAll(stepsToMakeAvailable(dataHost, taskMap));
+            remedy.add(updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap)));
+            stayOption = hostConstraints(spec).isEmpty()
+                    ? constraintOption(dataHosts.current().getFirst(), taskMap)
+                    : "";
         }
-        remedy.add("to go on without the data on " + old + ":");
-        remedy.add(update(spec, List.of(), stay + abandon(homes.left())));
+        remedy.add("to go on without the data on " + formerHosts + ":");
+        remedy.add(updateCommand(spec, List.of(), stayOption + abandonOption(dataHosts.left())));
         return new Finding(
                 Code.DATA_LEFT_BEHIND,
                 spec.name(),
                 (spec.replicas() > 1 ? "A replica of service " : "Service ") + spec.name() + " was moved to "
-                        + String.join(" or ", homes.current()) + " without its data. The old volume is on " + old + ".",
+                        + String.join(" or ", dataHosts.current()) + " without its data. The old volume is on "
+                        + formerHosts + ".",
                 remedy);
     }
 
-    /** A service that is tied to a host which takes no tasks would only stop. */
-    private static List<String> makeAvailable(String host, TaskMap map) {
-        return map.nodes().values().stream()
-                .filter(node -> node.host().equals(host) && node.lost() == null)
-                .findFirst()
+    /** Returns the steps that let the host accept tasks. Without them, a constraint would only stop the service. */
+    private static List<String> stepsToMakeAvailable(String host, TaskMap taskMap) {
+        return findLiveNode(host, taskMap)
                 .map(node ->
                         node.active() ? List.<String>of() : List.of("docker node update --availability active " + host))
                 .orElse(List.of("bring " + host + " back"));
     }
 
-    /** {@return the constraints that hold it where it is} */
-    private static List<String> hostRules(SwarmService spec) {
-        return spec.isPinned()
-                ? List.of(SwarmService.constraintFor(spec.labels().getOrDefault(SwarmService.PIN, "")))
-                : spec.template().constraints().stream()
-                        .filter(NAMES_A_HOST.asMatchPredicate())
-                        .toList();
+    /** Returns the constraints that bind the service to particular hosts: its pin, or else the user's constraints. */
+    private static List<String> hostConstraints(SwarmService spec) {
+        if (spec.isPinned()) {
+            return List.of(SwarmService.constraintFor(spec.labels().getOrDefault(SwarmService.PIN, "")));
+        }
+        return spec.template().constraints().stream()
+                .filter(HOST_CONSTRAINT.asMatchPredicate())
+                .toList();
     }
 
-    private static String tie(String host, TaskMap map) {
+    private static String constraintOption(String host, TaskMap taskMap) {
         return " --constraint-add "
-                + (map.nodes().containsKey(host) ? "node.id==" + host : SwarmService.constraintFor(host));
+                + (taskMap.nodes().containsKey(host) ? "node.id==" + host : SwarmService.constraintFor(host));
     }
 
-    private static String abandon(List<String> hosts) {
+    private static String abandonOption(List<String> hosts) {
         return " --label-add " + SwarmService.ABANDON + "=" + String.join(",", hosts);
     }
 
-    private static String update(SwarmService spec, List<String> removed, String options) {
-        return removed.stream()
-                .map(rule -> " --constraint-rm "
-                        + (rule.matches("[\\w.=-]+") ? rule : "'" + rule.replace("'", "'\\''") + "'"))
+    private static String updateCommand(SwarmService spec, List<String> constraintsToRemove, String options) {
+        return constraintsToRemove.stream()
+                .map(constraint -> " --constraint-rm " + shellQuote(constraint))
                 .collect(Collectors.joining("", "docker service update", options + " " + spec.name()));
+    }
+
+    private static String shellQuote(String word) {
+        return word.matches("[\\w.=-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 }

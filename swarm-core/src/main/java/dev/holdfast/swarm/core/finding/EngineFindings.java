@@ -12,45 +12,59 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
 
-/** What the state of this host's engine says by itself. */
+/**
+ * Produces the {@link Finding}s that follow directly from the state of the local Docker daemon, such as a
+ * stopped daemon, a locked Swarm or a missing leader.
+ */
 final class EngineFindings {
-    /** A manager that returns needs up to a minute. */
-    private static final Duration MAX_START = Duration.ofMinutes(2);
+    /** How long a node may be starting before it is reported. A returning manager needs up to a minute. */
+    private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(2);
 
     private EngineFindings() {}
 
-    static List<Finding> of(World world, Plan force, String host) {
+    /**
+     * Returns the findings for the latest poll of Docker.
+     *
+     * @param forcePlan the current decision on whether to force a new cluster, which is quoted if there is no leader
+     * @param host the name of this host
+     */
+    static List<Finding> of(World world, Plan forcePlan, String host) {
         Timed<Engine.Reading> poll = world.engine().poll();
         if (poll == null) {
             return List.of();
         }
         return switch (poll.value().snapshot().state()) {
-            case HAS_LEADER -> lastSpare(Quorum.reached(world.managers()));
+            case HAS_LEADER -> checkFaultTolerance(Quorum.reached(world.managers()));
             case NO_LEADER ->
                 noLeader("the Swarm has no leader, so nothing can be started or moved"
-                        + (world.role().isMaster() ? "; healing: " + force.explanation() : ""));
-            case ELECTING -> inDoubt(host);
-            case STARTING -> poll.since().isWithin(MAX_START, poll.seen()) ? List.of() : inDoubt(host);
+                        + (world.role().isMaster() ? "; healing: " + forcePlan.explanation() : ""));
+            case ELECTING -> leaderUnknown(host);
+            case STARTING -> poll.since().isWithin(STARTUP_GRACE_PERIOD, poll.seen()) ? List.of() : leaderUnknown(host);
             case LOCKED ->
                 List.of(new Finding(
                         Code.SWARM_NODE_SICK,
                         host,
                         "the Swarm on " + host + " is locked, so it runs no tasks",
                         "docker swarm unlock"));
-            case BROKEN ->
-                Diagnosis.of(world) != null
-                        ? List.of()
-                        : List.of(new Finding(
-                                Code.SWARM_NODE_SICK,
-                                host,
-                                "the Swarm node on " + host + " reports an error",
-                                "docker info; journalctl -u docker"));
-            case DOCKER_DOWN -> down(world, poll.value().snapshot(), host);
+            case BROKEN -> brokenNode(world, host);
+            case DOCKER_DOWN -> dockerDown(world, poll.value().snapshot(), host);
             case INACTIVE, WORKER -> List.of();
         };
     }
 
-    private static List<Finding> inDoubt(String host) {
+    private static List<Finding> brokenNode(World world, String host) {
+        if (Diagnosis.of(world) != null) {
+            // ForceFindings reports an error with a known cause in more detail.
+            return List.of();
+        }
+        return List.of(new Finding(
+                Code.SWARM_NODE_SICK,
+                host,
+                "the Swarm node on " + host + " reports an error",
+                "docker info; journalctl -u docker"));
+    }
+
+    private static List<Finding> leaderUnknown(String host) {
         return noLeader(
                 "Docker on " + host + " can't tell whether the Swarm has a leader; during an election that is normal");
     }
@@ -59,8 +73,8 @@ final class EngineFindings {
         return List.of(new Finding(Code.SWARM_NO_LEADER, Finding.SWARM, text, Advice.remedy(Code.SWARM_NO_LEADER)));
     }
 
-    private static List<Finding> down(World world, SwarmSnapshot seen, String host) {
-        if (seen.fault() == ConnectionFault.PERMISSION_DENIED) {
+    private static List<Finding> dockerDown(World world, SwarmSnapshot snapshot, String host) {
+        if (snapshot.fault() == ConnectionFault.PERMISSION_DENIED) {
             return List.of(new Finding(
                     Code.DOCKER_DOWN,
                     host,
@@ -87,17 +101,18 @@ final class EngineFindings {
                         + (master ? "   # to move the address now: sudo holdfast handover" : "")));
     }
 
-    /** A Swarm with a single manager gets no warning, because that is obvious. */
-    private static List<Finding> lastSpare(Quorum quorum) {
-        return quorum.members() < 2 || quorum.spare() > 0
-                ? List.of()
-                : List.of(new Finding(
-                        Code.NO_MANAGER_MAY_FAIL,
-                        Finding.SWARM,
-                        "no manager of the Swarm may fail now: " + quorum.needed() + " of " + quorum.members()
-                                + " are needed, and no more are reachable",
-                        List.of(
-                                "docker node ls   # bring back a manager that is unreachable",
-                                "docker node promote NODE   # makes a worker a manager; aim for three or five")));
+    /** Warns if losing one more manager would cost the quorum, except in the obvious case of a single manager. */
+    private static List<Finding> checkFaultTolerance(Quorum quorum) {
+        if (quorum.members() < 2 || quorum.spare() > 0) {
+            return List.of();
+        }
+        return List.of(new Finding(
+                Code.NO_MANAGER_MAY_FAIL,
+                Finding.SWARM,
+                "no manager of the Swarm may fail now: " + quorum.needed() + " of " + quorum.members()
+                        + " are needed, and no more are reachable",
+                List.of(
+                        "docker node ls   # bring back a manager that is unreachable",
+                        "docker node promote NODE   # makes a worker a manager; aim for three or five")));
     }
 }

@@ -4,14 +4,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Something that is wrong now. Status, page, doctor, test, log and metrics all show these.
+ * A current problem and its remedy. The status, the web page, {@code holdfast doctor}, the log, the alerts and
+ * the metrics all present findings.
  *
- * @param subject the name of the address, instance, host, service or file that it is about, or {@link #SWARM}; empty for this host
- * @param text what is wrong, as a sentence; for people only
- * @param remedy what to do, line by line; empty if it ends by itself
- * @param host who found it; empty if only a comparison of the hosts shows it
- * @param remote whether the text is another host's
- * @param effects the findings that it explains; see {@link Causes}
+ * @param code the kind of problem
+ * @param subject the name of the affected address, instance, host, service or file, or {@link #SWARM} or
+ *     {@link #THIS_HOST}
+ * @param text a description for users, which no code may parse
+ * @param remedy the steps to take, one per line; empty if the problem resolves itself
+ * @param host the host that reported the problem; empty if the problem only shows when hosts are compared
+ * @param remote whether the text was received from another host
+ * @param effects the findings that this problem causes; see {@link Causes}
  */
 public record Finding(
         Code code,
@@ -21,8 +24,11 @@ public record Finding(
         String host,
         boolean remote,
         List<Finding> effects) {
-    /** The subject of what concerns the whole Swarm. */
+    /** The subject of a finding about the whole Swarm. */
     public static final String SWARM = "swarm";
+
+    /** The subject of a finding about the local host. {@link #foundHere} replaces it with the host's name. */
+    public static final String THIS_HOST = "";
 
     public Finding(Code code, String subject, String text, List<String> remedy) {
         this(code, subject, text, remedy, "", false, List.of());
@@ -32,39 +38,44 @@ public record Finding(
         this(code, subject, text, remedy.lines().toList());
     }
 
-    /** {@return its name for as long as it lasts, the same on all hosts} The text may change meanwhile. */
+    /** Returns an identifier that is the same on all hosts and stays stable while the text changes. */
     public String key() {
         return code.label() + "/" + subject + (code.scope() == Code.Scope.HOST && !host.isEmpty() ? "@" + host : "");
     }
 
-    /** Returns the severity of its code. No effect is worse than its cause. */
+    /** Returns the severity of the code. None of the {@link #effects} is more severe. */
     public Code.Severity severity() {
         return code.severity();
     }
 
-    /** {@return this finding and those folded under it, each alone} */
+    /** Returns this finding followed by all its effects, each without nested effects. */
     public Stream<Finding> withItsEffects() {
         return Stream.concat(Stream.of(explaining(List.of())), effects.stream().flatMap(Finding::withItsEffects));
     }
 
-    public Finding foundHere(String name) {
-        return new Finding(code, subject.isEmpty() ? name : subject, text, remedy, name, false, effects);
+    /** Returns a copy that is attributed to the local host, which has the given name. */
+    public Finding foundHere(String hostName) {
+        return new Finding(
+                code, subject.equals(THIS_HOST) ? hostName : subject, text, remedy, hostName, false, effects);
     }
 
-    /** {@return it as another host's} People paste a remedy into a shell, so none may come from there. */
-    public Finding toldBy(String name) {
-        return new Finding(code, subject, text, List.of(Advice.remedy(code, name)), name, true, List.of());
+    /**
+     * Returns a copy that is attributed to another host. The remedy is replaced with generic {@link Advice}, because
+     * operators paste remedies into a shell and the other host may be compromised.
+     */
+    public Finding toldBy(String hostName) {
+        return new Finding(code, subject, text, List.of(Advice.remedy(code, hostName)), hostName, true, List.of());
     }
 
-    public Finding about(String otherSubject, String otherText) {
-        return new Finding(code, otherSubject, otherText, remedy, host, remote, effects);
+    public Finding about(String newSubject, String newText) {
+        return new Finding(code, newSubject, newText, remedy, host, remote, effects);
     }
 
-    Finding withRemedy(List<String> other) {
-        return new Finding(code, subject, text, other, host, remote, effects);
+    Finding withRemedy(List<String> newRemedy) {
+        return new Finding(code, subject, text, newRemedy, host, remote, effects);
     }
 
-    Finding explaining(List<Finding> others) {
-        return new Finding(code, subject, text, remedy, host, remote, List.copyOf(others));
+    Finding explaining(List<Finding> newEffects) {
+        return new Finding(code, subject, text, remedy, host, remote, List.copyOf(newEffects));
     }
 }

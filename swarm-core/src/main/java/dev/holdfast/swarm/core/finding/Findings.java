@@ -12,18 +12,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** All that healing finds wrong. */
+/**
+ * Collects all {@link Finding}s about Docker and the Swarm from one reconciliation round, for the agent's
+ * status. A check that throws becomes a finding itself and does not hide the results of the other checks.
+ */
 public final class Findings {
-    /** Most refusals end with the election or restart that caused them. */
-    private static final Duration LASTING = Duration.ofMinutes(1);
+    /** How long a rule must refuse a repair before that is reported. Most refusals end with an election or restart. */
+    private static final Duration REFUSAL_GRACE_PERIOD = Duration.ofMinutes(1);
 
     private Findings() {}
 
-    /** {@return the findings of each area, on the host of that name} */
+    /** Returns the findings of the round. {@code host} is the name of the local host. */
     public static List<Finding> of(Round round, String host) {
         World world = round.world();
-        List<Finding> all = new ArrayList<>();
-        List<Function<World, List<Finding>>> areas = List.of(
+        List<Finding> findings = new ArrayList<>();
+        List<Function<World, List<Finding>>> checks = List.of(
                 _ -> EngineFindings.of(world, round.plan(Rules.FORCE), host),
                 AddressFindings::of,
                 ServiceFindings::of,
@@ -31,26 +34,29 @@ public final class Findings {
                 ForceFindings::of,
                 _ -> ForceFindings.restartPending(world, host),
                 ManagerFindings::of);
-        for (var area : areas) {
+        for (var check : checks) {
             try {
-                all.addAll(area.apply(world));
+                findings.addAll(check.apply(world));
             } catch (RuntimeException e) {
-                all.add(new Finding(
+                findings.add(new Finding(
                         Code.CHECK_FAILED,
-                        "",
+                        Finding.THIS_HOST,
                         "Some problems may be missing here: " + Plan.failed(e).explanation(),
                         List.of()));
             }
         }
-        round.plans().forEach((rule, plan) -> refusal(rule, plan, world).ifPresent(all::add));
-        return all;
+        round.plans().forEach((rule, plan) -> checkRefusal(rule, plan, world).ifPresent(findings::add));
+        return findings;
     }
 
-    /** The force's refusal is part of the finding that there is no leader. */
-    private static Optional<Finding> refusal(Rules rule, Plan plan, World world) {
+    /** Reports a rule that keeps refusing its repair. */
+    private static Optional<Finding> checkRefusal(Rules rule, Plan plan, World world) {
+        // A refused force is already explained in the finding about the missing leader.
+        if (rule == Rules.FORCE || !(plan instanceof Plan.Refuse)) {
+            return Optional.empty();
+        }
         return Optional.ofNullable(world.timers().refusals().get(plan.reason()))
-                .filter(since ->
-                        rule != Rules.FORCE && plan instanceof Plan.Refuse && !since.isWithin(LASTING, world.now()))
+                .filter(since -> !since.isWithin(REFUSAL_GRACE_PERIOD, world.now()))
                 .map(_ -> new Finding(
                         Code.REPAIR_REFUSED,
                         rule.label(),
@@ -62,10 +68,10 @@ public final class Findings {
         if (reason != Reason.JOIN_TOKEN_ROTATED && reason != Reason.JOIN_TOKEN_MISSING) {
             return List.of(Advice.remedy(Code.REPAIR_REFUSED));
         }
-        OwnNode own = world.memory().roles().own();
+        OwnNode localNode = world.memory().roles().own();
         return List.of(
                 "docker node ls   # on another manager; go on only if it shows a Leader, and this host is not Reachable",
-                "docker node demote " + own.id() + "   # there, if it is listed as Unreachable",
+                "docker node demote " + localNode.id() + "   # there, if it is listed as Unreachable",
                 "docker swarm join-token manager   # there; or worker, if you have demoted this host on purpose",
                 "docker swarm leave --force   # on this host; stops its tasks",
                 "docker swarm join --token TOKEN MANAGER:2377   # on this host, as printed");

@@ -15,80 +15,94 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What would keep this host from healing, and forces by somebody else. */
+/**
+ * Produces the {@link Finding}s about forcing a new cluster ({@code docker swarm init --force-new-cluster}):
+ * conditions that would prevent this host from healing a lost quorum, a force that Holdfast did not issue, and a
+ * Docker restart that is still due after a force.
+ */
 public final class ForceFindings {
-    private static final Duration FORCE_IS_NEWS = Duration.ofDays(1);
+    /** How long a force by an operator or a script is reported. */
+    private static final Duration MANUAL_FORCE_REPORT_PERIOD = Duration.ofDays(1);
 
     private ForceFindings() {}
 
     public static List<Finding> of(World world) {
-        List<Finding> found = new ArrayList<>();
-        Diagnosis sick = Diagnosis.of(world);
-        if (sick != null) {
-            found.add(new Finding(Code.SWARM_NODE_SICK, "", sentence(sick.text()), sick.steps()));
+        List<Finding> findings = new ArrayList<>();
+        Diagnosis diagnosis = Diagnosis.of(world);
+        if (diagnosis != null) {
+            findings.add(new Finding(
+                    Code.SWARM_NODE_SICK, Finding.THIS_HOST, toSentence(diagnosis.text()), diagnosis.steps()));
         }
-        // A single manager has no quorum to lose. But every repair needs the journal.
+        // A single manager has no quorum to lose, but its other repairs still need a writable journal.
         boolean mayHaveToHeal = (world.hasLeader() || world.engine().is(SwarmState.NO_LEADER))
                 && world.managers().size() > 1;
-        for (Plan obstacle : Obstacles.ofManager(world)) {
-            if (mayHaveToHeal
-                    || (obstacle.reason() == Reason.STATE_NOT_SAVED
-                            && world.memory().everInSwarm())) {
-                found.add(new Finding(
+        for (Plan blocker : Obstacles.ofManager(world)) {
+            boolean blocksAllRepairs =
+                    blocker.reason() == Reason.STATE_NOT_SAVED && world.memory().everInSwarm();
+            if (mayHaveToHeal || blocksAllRepairs) {
+                findings.add(new Finding(
                         Code.HEALING_BLOCKED,
-                        obstacle.reasonLabel(),
-                        "This host could not heal the Swarm: " + obstacle.explanation() + ".",
-                        List.of(remedy(obstacle.reason()))));
+                        blocker.reasonLabel(),
+                        "This host could not heal the Swarm: " + blocker.explanation() + ".",
+                        List.of(remedy(blocker.reason()))));
             }
         }
         world.answer(new Question.Disk())
                 .filter(disk -> disk.state() == Storage.State.ON_RESERVE)
-                .ifPresent(disk -> found.add(new Finding(
+                .ifPresent(disk -> findings.add(new Finding(
                         Code.HEALING_BLOCKED,
                         Reason.STATE_NOT_SAVED.label(),
                         disk.detail() + ". Healing ends when the journal's reserve is used up.",
                         List.of("Free some space there."))));
         ForeignForce force = world.memory().foreignForce();
-        if (force != null && world.now().wall().minus(FORCE_IS_NEWS).isBefore(force.at())) {
-            found.add(new Finding(
+        if (force != null
+                && world.now().wall().minus(MANUAL_FORCE_REPORT_PERIOD).isBefore(force.at())) {
+            findings.add(new Finding(
                     Code.FORCED_BY_OTHERS,
                     force.host(),
-                    sentence(force.text()),
+                    toSentence(force.text()),
                     List.of(
                             "Check the services: docker service ls",
                             "If a script did it, remove that script. By hand, use: holdfast heal now")));
         }
-        return found;
+        return findings;
     }
 
-    /** The engine keeps the option to force until it restarts. The ingress load balancer from before the force lives just as long. */
+    /**
+     * Reports that Docker has not been restarted since a force on this host. Until a restart, Docker keeps the force
+     * option and may apply it again. The stale ingress load balancer from before the force also lasts until the
+     * restart, so it serves as the indicator.
+     */
     static List<Finding> restartPending(World world, String host) {
         if (world.memory().announcements().stale().isEmpty()
                 || Recovery.of(world).isPresent()) {
             return List.of();
         }
-        ForeignForce byHand = world.memory().foreignForce();
-        boolean forcedHere = world.history().last(Action.FORCE).isPresent()
-                || (byHand != null
-                        && world.ownManager()
-                                .filter(own -> own.hostname().equals(byHand.host()))
-                                .isPresent());
-        return !forcedHere
-                ? List.of()
-                : List.of(new Finding(
-                        Code.RESTART_PENDING,
-                        host,
-                        "Restart Docker on " + host
-                                + " once the other managers are back: it was forced, and until then a disk error makes it force again.",
-                        List.of(
-                                "sudo holdfast handover   # if this host holds the address",
-                                "sudo systemctl restart docker   # stops this host's tasks once more",
-                                "sudo holdfast reload   # it may have the address again",
-                                "docker service ls")));
+        if (world.history().last(Action.FORCE).isEmpty() && !wasForcedManually(world)) {
+            return List.of();
+        }
+        return List.of(new Finding(
+                Code.RESTART_PENDING,
+                host,
+                "Restart Docker on " + host
+                        + " once the other managers are back: it was forced, and until then a disk error makes it force again.",
+                List.of(
+                        "sudo holdfast handover   # if this host holds the address",
+                        "sudo systemctl restart docker   # stops this host's tasks once more",
+                        "sudo holdfast reload   # it may have the address again",
+                        "docker service ls")));
     }
 
-    private static String remedy(Reason obstacle) {
-        return switch (obstacle) {
+    private static boolean wasForcedManually(World world) {
+        ForeignForce force = world.memory().foreignForce();
+        return force != null
+                && world.ownManager()
+                        .filter(manager -> manager.hostname().equals(force.host()))
+                        .isPresent();
+    }
+
+    private static String remedy(Reason blocker) {
+        return switch (blocker) {
             case STATE_NOT_SAVED -> "Make that folder writable, or free some space there.";
             case AUTOLOCK -> "If you can do without the lock: docker swarm update --autolock=false";
             case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ELSEWHERE, WITNESS_SILENT ->
@@ -97,7 +111,7 @@ public final class ForceFindings {
         };
     }
 
-    private static String sentence(String text) {
+    private static String toSentence(String text) {
         return Character.toUpperCase(text.charAt(0)) + text.substring(1) + ".";
     }
 }

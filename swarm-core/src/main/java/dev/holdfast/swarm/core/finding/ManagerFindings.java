@@ -8,92 +8,113 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What a force on the other side of a split network may drop, and what it has dropped. */
+/**
+ * Produces the {@link Finding}s about changes that are lost in a network partition. If a manager on the minority
+ * side forces a new cluster, its Raft state replaces the majority's when the partition ends, and Docker drops
+ * whatever the majority has changed meanwhile. This class warns of that risk, and afterwards lists the dropped
+ * changes.
+ */
 public final class ManagerFindings {
+    /** The secret names that are safe to include in a shell command. */
+    private static final Pattern SAFE_NAME = Pattern.compile("\\w[\\w.-]*");
+
+    /** A host's report that a force has superseded its Raft state. That host keeps the dropped specs. */
+    private record Report(String host, Overruled superseded) {}
 
     private ManagerFindings() {}
 
     public static List<Finding> of(World world) {
-        return Stream.concat(warning(world).stream(), overruled(world).stream()).toList();
+        return Stream.concat(checkPartition(world).stream(), checkDroppedChanges(world).stream())
+                .toList();
     }
 
-    private static Optional<Finding> warning(World world) {
+    /**
+     * Warns the majority if it has lost a manager together with the witness, the device that a manager must reach
+     * before it may force.
+     */
+    private static Optional<Finding> checkPartition(World world) {
         if (!Partition.hasRival(world) || !world.hasLeader()) {
             return Optional.empty();
         }
-        List<Manager> rivals = world.managers().stream()
-                .filter(one -> one.endpoint() != null
-                        && world.timers().partition().rivals().containsKey(one.endpoint()))
+        List<Manager> lostManagers = world.managers().stream()
+                .filter(manager -> manager.endpoint() != null
+                        && world.timers().partition().rivals().containsKey(manager.endpoint()))
                 .toList();
         return Optional.of(
                 new Finding(
                         Code.CHANGES_MAY_BE_DROPPED,
                         Finding.SWARM,
-                        "The managers have a quorum, but have lost " + Manager.names(rivals)
+                        "The managers have a quorum, but have lost " + Manager.names(lostManagers)
                                 + " together with their witness, so the network may be split. If it forces on the other side, changes made here may be dropped.",
                         List.of(
                                 "Mend the network before you deploy or change anything. Holdfast keeps the specs that change, but no secrets.")));
     }
 
-    /** Every host tells it, also a worker and the one that forced. Of several managers, the one that kept most counts. */
-    private static Optional<Finding> overruled(World world) {
-        Stream<Map.Entry<String, Overruled>> own =
-                Stream.ofNullable(world.memory().absence().overruled()).map(one -> Map.entry(ownName(world), one));
-        Stream<Map.Entry<String, Overruled>> heard = world.hosts().all().stream()
+    /**
+     * Reports a force that has superseded other managers' state. Every host shows the finding, including workers. If
+     * several managers report dropped changes, the report with the most changes is used.
+     */
+    private static Optional<Finding> checkDroppedChanges(World world) {
+        Stream<Report> local = Stream.ofNullable(world.memory().absence().overruled())
+                .map(superseded -> new Report(localHostName(world), superseded));
+        Stream<Report> remote = world.hosts().all().stream()
                 .filter(host -> world.hosts().counts(host.name()))
-                .flatMap(host ->
-                        Stream.ofNullable(host.report().forces().overruled()).map(one -> Map.entry(host.name(), one)));
-        return Stream.concat(own, heard)
-                .filter(kept ->
-                        kept.getValue().living() || !kept.getValue().dropped().isEmpty())
+                .flatMap(host -> Stream.ofNullable(host.report().forces().overruled())
+                        .map(superseded -> new Report(host.name(), superseded)));
+        return Stream.concat(local, remote)
+                .filter(report -> report.superseded().living()
+                        || !report.superseded().dropped().isEmpty())
                 .max(Comparator.comparing(
-                        kept -> Objects.requireNonNullElse(kept.getValue().count(), -1)))
-                .map(kept -> describe(kept.getKey(), kept.getValue()));
+                        report -> Objects.requireNonNullElse(report.superseded().count(), -1)))
+                .map(report -> toFinding(report.host(), report.superseded()));
     }
 
-    private static String ownName(World world) {
+    private static String localHostName(World world) {
         return world.ownManager().map(Manager::hostname).orElse("this host");
     }
 
-    private static Finding describe(String keeper, Overruled overruled) {
-        String what = overruled.living()
-                ? "A living quorum was overruled: " + overruled.by() + " forced while the other managers had a leader. "
-                : overruled.by() + " forced with an older copy of the Swarm. ";
+    private static Finding toFinding(String reportingHost, Overruled superseded) {
+        String cause = describeForce(superseded);
         String dismiss = "sudo holdfast dropped --dismiss   # ends this notice on all hosts";
-        List<DroppedChange> dropped = overruled.dropped();
-        if (overruled.count() == null || dropped.isEmpty()) {
-            return new Finding(
-                    Code.QUORUM_OVERRULED,
-                    Finding.SWARM,
-                    what
-                            + (overruled.count() == null
-                                    ? "What Docker has dropped is not known yet."
-                                    : "No change of theirs is missing."),
-                    List.of(dismiss));
+        List<DroppedChange> dropped = superseded.dropped();
+        if (superseded.count() == null || dropped.isEmpty()) {
+            String outcome = superseded.count() == null
+                    ? "What Docker has dropped is not known yet."
+                    : "No change of theirs is missing.";
+            return new Finding(Code.QUORUM_OVERRULED, Finding.SWARM, cause + outcome, List.of(dismiss));
         }
         List<String> remedy = new ArrayList<>();
-        // Another agent may have chosen the name, so only a plain one goes into a command.
-        dropped.stream()
-                .filter(one -> one.kind() == DroppedChange.Kind.SECRET
-                        && one.how() == DroppedChange.How.CREATED
-                        && one.name().matches("\\w[\\w.-]*"))
-                .forEach(one ->
-                        remedy.add("docker secret create " + one.name() + " FILE   # a secret can't be read back"));
-        remedy.add("sudo holdfast dropped NAME   # on " + keeper + ": prints the kept spec. Then deploy it again");
+        for (DroppedChange change : dropped) {
+            boolean newSecret = change.kind() == DroppedChange.Kind.SECRET && change.how() == DroppedChange.How.CREATED;
+            // The name may come from another agent, so it is validated before it goes into a command.
+            if (newSecret && SAFE_NAME.matcher(change.name()).matches()) {
+                remedy.add("docker secret create " + change.name() + " FILE   # a secret can't be read back");
+            }
+        }
+        remedy.add(
+                "sudo holdfast dropped NAME   # on " + reportingHost + ": prints the kept spec. Then deploy it again");
         remedy.add(dismiss + ", and gives the rest up");
-        int more = overruled.count() - dropped.size();
+        int unlisted = superseded.count() - dropped.size();
         return new Finding(
                 Code.CHANGES_DROPPED,
                 Finding.SWARM,
-                what + "Docker has dropped: "
+                cause + "Docker has dropped: "
                         + String.join(
                                 ", ", dropped.stream().map(DroppedChange::text).toList())
-                        + (more > 0 ? " and " + more + " more." : "."),
+                        + (unlisted > 0 ? " and " + unlisted + " more." : "."),
                 remedy);
+    }
+
+    private static String describeForce(Overruled superseded) {
+        if (superseded.living()) {
+            return "A living quorum was overruled: " + superseded.by()
+                    + " forced while the other managers had a leader. ";
+        }
+        return superseded.by() + " forced with an older copy of the Swarm. ";
     }
 }

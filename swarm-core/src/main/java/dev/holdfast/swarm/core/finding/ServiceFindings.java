@@ -21,36 +21,42 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What is wrong with the services: one finding for each node and each service. */
+/**
+ * Turns the failed checks of {@link ServiceHealth} into {@link Finding}s, merging the failures of the same kind
+ * for each node or service. Also warns of host-mode ports that do not answer on the host with the virtual
+ * address.
+ */
 public final class ServiceFindings {
 
+    /** Identifies the failed checks that are merged into one finding. */
     private record Key(Code code, String subject) {}
 
     private ServiceFindings() {}
 
     public static List<Finding> of(World world) {
-        SwarmSnapshot seen = world.engine().snapshot();
+        SwarmSnapshot snapshot = world.engine().snapshot();
         ServiceHealth health = ServiceHealth.of(world).orElse(null);
-        if (seen == null || health == null) {
+        if (snapshot == null || health == null) {
             return List.of();
         }
-        Map<Key, List<String>> texts = new LinkedHashMap<>();
+        Map<Key, List<String>> messagesByKey = new LinkedHashMap<>();
         health.faults()
-                .forEach(fault -> texts.computeIfAbsent(key(fault, seen), _ -> new ArrayList<>())
+                .forEach(fault -> messagesByKey
+                        .computeIfAbsent(keyOf(fault, snapshot), _ -> new ArrayList<>())
                         .add(fault.text()));
         List<Finding> findings = new ArrayList<>();
-        texts.forEach((key, all) ->
-                findings.add(new Finding(key.code(), key.subject(), Excerpt.join("; ", all), List.of(remedy(key)))));
-        List<String> elsewhere = world.value(new Question.Services())
+        messagesByKey.forEach((key, messages) -> findings.add(
+                new Finding(key.code(), key.subject(), Excerpt.join("; ", messages), List.of(remedy(key)))));
+        List<String> remotePorts = world.value(new Question.Services())
                 .filter(_ -> holdsAllAddresses(world))
-                .map(all -> portsElsewhere(seen, all))
+                .map(workload -> describeRemotePorts(snapshot, workload))
                 .orElse(List.of());
-        if (!elsewhere.isEmpty()) {
+        if (!remotePorts.isEmpty()) {
             findings.add(new Finding(
                     Code.PORT_NOT_AT_VIP,
-                    "",
-                    Excerpt.join("; ", elsewhere) + " (host mode), but "
-                            + seen.self().map(SwarmNode::hostname).orElse("this host")
+                    Finding.THIS_HOST,
+                    Excerpt.join("; ", remotePorts) + " (host mode), but "
+                            + snapshot.self().map(SwarmNode::hostname).orElse("this host")
                             + " holds the virtual address: its clients get no answer there",
                     List.of(
                             "sudo holdfast address allow ADDRESS   # an address for that service; or make it global, or tie it to its nodes",
@@ -71,11 +77,11 @@ public final class ServiceFindings {
         };
     }
 
-    private static Key key(CheckResult fault, SwarmSnapshot seen) {
+    private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot) {
         if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
             return new Key(Code.SERVICES_UNKNOWN, Finding.SWARM);
         }
-        String host = seen.node(fault.nodeId()).map(SwarmNode::hostname).orElse("");
+        String host = snapshot.node(fault.nodeId()).map(SwarmNode::hostname).orElse(Finding.THIS_HOST);
         return switch (fault.kind()) {
             case LIST -> new Key(Code.SERVICES_NOT_WHOLE, Finding.SWARM);
             case NODE -> new Key(Code.NODE_DOWN, host);
@@ -85,45 +91,50 @@ public final class ServiceFindings {
         };
     }
 
-    /** If another host holds one of the addresses, the ports may belong to that one. */
+    /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's address. */
     private static boolean holdsAllAddresses(World world) {
         return world.role().isMaster() && world.agents(Hosts.PRESENT).stream().noneMatch(AgentReport::master);
     }
 
-    /** Leaves out a service that can't run here or has its own address, because its clients know where it is. */
-    private static List<String> portsElsewhere(SwarmSnapshot seen, Workload all) {
-        var tasksOf = SwarmTask.byService(all.tasks());
-        Set<SwarmService.PublishedPort> here = all.services().stream()
+    /**
+     * Describes the host-mode TCP ports that answer only on other hosts. Skips services that may not run on this
+     * node or that have their own address, because their clients do not use this host's virtual address.
+     */
+    private static List<String> describeRemotePorts(SwarmSnapshot snapshot, Workload workload) {
+        var tasksOf = SwarmTask.byService(workload.tasks());
+        Set<SwarmService.PublishedPort> localPorts = workload.services().stream()
                 .filter(service -> tasksOf.apply(service).stream()
-                        .anyMatch(task -> task.isWanted() && task.nodeId().equals(seen.nodeId())))
+                        .anyMatch(task -> task.isWanted() && task.nodeId().equals(snapshot.nodeId())))
                 .flatMap(service -> service.ports().stream())
                 .collect(Collectors.toSet());
-        List<String> found = new ArrayList<>();
-        for (SwarmService service : all.services()) {
+        List<String> descriptions = new ArrayList<>();
+        for (SwarmService service : workload.services()) {
             for (SwarmService.PublishedPort port : service.ports()) {
-                if (port.ingress()
-                        || !port.protocol().equals("tcp")
-                        || here.contains(port)
-                        || service.claim().isPresent()) {
+                boolean hostModeTcp = !port.ingress() && port.protocol().equals("tcp");
+                if (!hostModeTcp || localPorts.contains(port) || service.claim().isPresent()) {
                     continue;
                 }
-                Workload one = new Workload(List.of(service), tasksOf.apply(service), true);
-                List<String> hosts = TaskCheck.running(seen, one).stream()
-                        .flatMap(task -> seen.node(task.nodeId()).stream())
-                        .map(SwarmNode::hostname)
-                        .distinct()
-                        .sorted()
-                        .toList();
-                Set<String> eligible =
-                        Placements.of(one, seen.nodes()).eligibleNodes().get(service.id());
-                if (service.replicas() > 0
-                        && !hosts.isEmpty()
-                        && (eligible == null || eligible.contains(seen.nodeId()))) {
-                    found.add("port " + port.port() + " of " + service.name() + " answers only on "
+                Workload serviceWorkload = new Workload(List.of(service), tasksOf.apply(service), true);
+                List<String> hosts = hostsRunning(serviceWorkload, snapshot);
+                Set<String> eligible = Placements.of(serviceWorkload, snapshot.nodes())
+                        .eligibleNodes()
+                        .get(service.id());
+                boolean mayRunHere = eligible == null || eligible.contains(snapshot.nodeId());
+                if (service.replicas() > 0 && !hosts.isEmpty() && mayRunHere) {
+                    descriptions.add("port " + port.port() + " of " + service.name() + " answers only on "
                             + String.join(", ", hosts));
                 }
             }
         }
-        return found;
+        return descriptions;
+    }
+
+    private static List<String> hostsRunning(Workload workload, SwarmSnapshot snapshot) {
+        return TaskCheck.running(snapshot, workload).stream()
+                .flatMap(task -> snapshot.node(task.nodeId()).stream())
+                .map(SwarmNode::hostname)
+                .distinct()
+                .sorted()
+                .toList();
     }
 }

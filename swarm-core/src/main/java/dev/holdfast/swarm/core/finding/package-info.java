@@ -1,4 +1,8 @@
-/** What is wrong, and what to do about it. Status, page, doctor, test and metrics are views of these findings. */
+/**
+ * Derives findings, which are current problems with their remedies, from the healer's view of Docker and the
+ * Swarm. The status, the web page, {@code holdfast doctor}, the alerts and the metrics present them. The entry
+ * point is {@code Findings}.
+ */
 @NullMarked
 package dev.holdfast.swarm.core.finding;
 
