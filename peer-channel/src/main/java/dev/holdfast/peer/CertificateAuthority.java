@@ -3,11 +3,13 @@ package dev.holdfast.peer;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
+import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.security.PublicKey;
+import java.security.spec.ECGenParameterSpec;
 import java.security.spec.ECParameterSpec;
 import java.security.spec.ECPoint;
 import java.security.spec.ECPrivateKeySpec;
@@ -18,21 +20,25 @@ import javax.crypto.spec.HKDFParameterSpec;
 import org.bouncycastle.crypto.ec.CustomNamedCurves;
 
 /**
- * The certificate authority derived from a secret. HKDF (RFC 5869) with SHA-256 gives 48 bytes, which are reduced to a
- * P-256 key with negligible bias (FIPS 186-5 appendix A.2.1).
+ * Derives the cluster's certificate authority from its shared secret. Every agent with the same secret computes
+ * the same key pair, so agents can verify each other without distributing certificates.
+ *
+ * <p>HKDF (RFC 5869) with SHA-256 yields 48 bytes, which are reduced to a P-256 key with negligible bias (FIPS
+ * 186-5, appendix A.2.1).
  */
 final class CertificateAuthority {
     private static final String CURVE = "secp256r1";
     private static final int SEED_BYTES = 48;
     private static final byte[] SALT = "holdfast peer channel".getBytes(StandardCharsets.UTF_8);
-    private static final String INFO = "authority, P-256, 1";
-    private static final String KNOCK_INFO = "knock, 2, ";
-    private static final int KNOCK_BYTES = 16;
+    // HKDF "info" labels. They are part of the protocol: changing one changes the derived value.
+    private static final String AUTHORITY_INFO = "authority, P-256, 1";
+    private static final String HINT_INFO = "knock, 2, ";
+    private static final int HINT_BYTES = 16;
 
     private CertificateAuthority() {}
 
     static KeyPair of(ClusterSecret secret) throws GeneralSecurityException {
-        byte[] seed = derive(secret, INFO, SEED_BYTES);
+        byte[] seed = derive(secret, AUTHORITY_INFO, SEED_BYTES);
         var curve = CustomNamedCurves.getByName(CURVE);
         BigInteger scalar = new BigInteger(1, seed)
                 .mod(curve.getN().subtract(BigInteger.ONE))
@@ -50,31 +56,33 @@ final class CertificateAuthority {
     }
 
     /**
-     * {@return the knock: a TLS server name (SNI) derived from the token} It is sent in clear text, so it proves
-     * nothing. It only tells a peer from other users of the same host.
+     * Returns the TLS server name (SNI) that a client sends as a hint that it knows the secret. The hint travels in
+     * clear text and so authenticates nobody. The server only uses it to prioritize handshakes during a connection
+     * flood.
      *
-     * @param at the target address, so that a name captured at another address is useless here
+     * @param serverAddress is part of the derivation, so that a hint captured at one server is useless at another
      */
-    static String knock(ClusterSecret secret, InetAddress at) {
-        String info = KNOCK_INFO + HexFormat.of().formatHex(at.getAddress());
+    static String knock(ClusterSecret secret, InetAddress serverAddress) {
+        String info = HINT_INFO + HexFormat.of().formatHex(serverAddress.getAddress());
         try {
-            return "k" + HexFormat.of().formatHex(derive(secret, info, KNOCK_BYTES));
+            return "k" + HexFormat.of().formatHex(derive(secret, info, HINT_BYTES));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("the authority was derived by the same algorithm", e);
         }
     }
 
-    static byte[] derive(ClusterSecret secret, String info, int bytes) throws GeneralSecurityException {
+    /** Derives {@code length} bytes from the secret. Different {@code info} labels yield independent values. */
+    static byte[] derive(ClusterSecret secret, String info, int length) throws GeneralSecurityException {
         return KDF.getInstance("HKDF-SHA256")
                 .deriveData(HKDFParameterSpec.ofExtract()
                         .addIKM(secret.bytes())
                         .addSalt(SALT)
-                        .thenExpand(info.getBytes(StandardCharsets.UTF_8), bytes));
+                        .thenExpand(info.getBytes(StandardCharsets.UTF_8), length));
     }
 
     static ECParameterSpec parameters() throws GeneralSecurityException {
-        var algorithm = java.security.AlgorithmParameters.getInstance("EC");
-        algorithm.init(new java.security.spec.ECGenParameterSpec(CURVE));
+        var algorithm = AlgorithmParameters.getInstance("EC");
+        algorithm.init(new ECGenParameterSpec(CURVE));
         return algorithm.getParameterSpec(ECParameterSpec.class);
     }
 }

@@ -7,19 +7,23 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** The shared secret of a cluster. It must be random, because anybody who connects can test guesses offline. */
+/**
+ * The secret that all agents of a cluster share, which users know as the "token". The TLS certificate authority
+ * and the key that signs VRRP adverts are derived from it. The secret must be random, because anybody who can
+ * connect to an agent can test guesses offline.
+ */
 public final class ClusterSecret {
-    /** In bytes. */
+    /** The minimum length of a secret, in bytes. */
     public static final int MIN_LENGTH = 32;
 
-    /** In bytes. */
+    /** The maximum length of a secret, in bytes. */
     public static final int MAX_LENGTH = 1024;
 
-    /** What {@link #parse} accepts. */
+    /** Describes the input that {@link #parse} accepts, for error messages. */
     public static final String ACCEPTED =
             "32..1024 bytes of text, or hex: and 64..2048 hexadecimal digits (openssl rand -hex 32 makes one)";
 
-    private static final String HEX = "hex:";
+    private static final String HEX_PREFIX = "hex:";
 
     private final byte[] bytes;
 
@@ -33,7 +37,7 @@ public final class ClusterSecret {
         this.token = token;
     }
 
-    /** {@return a new secret} */
+    /** Generates a new random secret. */
     public static ClusterSecret random() {
         byte[] random = new byte[MIN_LENGTH];
         new SecureRandom().nextBytes(random);
@@ -41,17 +45,18 @@ public final class ClusterSecret {
     }
 
     /**
-     * {@code hex:} and pairs of hexadecimal digits, or else the text's own bytes (UTF-8).
+     * Parses a token. Text that starts with {@code hex:} is decoded as hexadecimal; other text is used as UTF-8
+     * bytes.
      *
-     * @throws IllegalArgumentException if it is invalid; the message does not quote the text
+     * @throws IllegalArgumentException if the token is invalid; the message never quotes the token
      */
     public static ClusterSecret parse(String text) {
-        if (!text.startsWith(HEX)) {
+        if (!text.startsWith(HEX_PREFIX)) {
             return new ClusterSecret(text.getBytes(StandardCharsets.UTF_8), text);
         }
         byte[] bytes;
         try {
-            bytes = HexFormat.of().parseHex(text.substring(HEX.length()));
+            bytes = HexFormat.of().parseHex(text.substring(HEX_PREFIX.length()));
         } catch (IllegalArgumentException e) {
             // Omit the cause: it quotes part of the secret.
             throw new IllegalArgumentException("the token must be pairs of hexadecimal digits");
@@ -59,17 +64,20 @@ public final class ClusterSecret {
         return new ClusterSecret(bytes, text);
     }
 
-    /** {@return the secret itself, as {@link #parse} reads it} */
+    /** Returns the secret in the text form that {@link #parse} accepts. */
     public String token() {
         return token;
     }
 
-    /** {@return the key that signs adverts} It reveals nothing about the channel's keys. */
+    /** Returns the HMAC key that signs VRRP adverts. It is independent of the TLS keys. */
     public byte[] advertKey() {
         return derive("advert key, 1", MIN_LENGTH);
     }
 
-    /** {@return that key's id, 1..255} It comes from the token, because hosts may list their secrets in any order. */
+    /**
+     * Returns the id of the {@link #advertKey}, from 1 to 255. The id is derived from the secret and not from its
+     * position in the configuration, because hosts may list their secrets in any order.
+     */
     public int advertKeyId() {
         return 1 + Byte.toUnsignedInt(derive("advert key id, 1", 1)[0]) % 255;
     }

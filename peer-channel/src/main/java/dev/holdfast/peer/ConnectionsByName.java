@@ -3,28 +3,34 @@ package dev.holdfast.peer;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Chooses one connection for each peer, even if it has several addresses. */
+/**
+ * Ensures that only one outgoing connection is used for each peer, even if the peer has several addresses. After
+ * its handshake, each {@link PeerClient} claims the peer's name here, and keeps its connection only if the claim
+ * is granted.
+ */
 final class ConnectionsByName {
     private final Map<String, Claim> claims = new HashMap<>();
 
     private record Claim(PeerTrustManager.AuthenticatedPeer peer, PeerClient holder) {}
 
+    /** The outcome of {@link #claim}. */
     enum ClaimResult {
-        /** The connection to use. */
+        /** The client now holds the name and should keep its connection. */
         FIRST,
-        /** Leads to a peer that is connected already. */
+        /** Another client is connected to the same agent, at another address. */
         ALIAS,
-        /** Another agent with the name of a connected one. */
+        /** Another client is connected to a different agent that uses the same name. */
         TAKEN
     }
 
     synchronized ClaimResult claim(PeerTrustManager.AuthenticatedPeer peer, PeerClient holder) {
-        Claim present = claims.get(peer.name());
-        if (present == null || present.holder() == holder) {
+        Claim existing = claims.get(peer.name());
+        if (existing == null || existing.holder() == holder) {
             claims.put(peer.name(), new Claim(peer, holder));
             return ClaimResult.FIRST;
         }
-        return present.peer().serial().equals(peer.serial()) ? ClaimResult.ALIAS : ClaimResult.TAKEN;
+        // Each agent process has a random certificate serial number, which distinguishes agents of the same name.
+        return existing.peer().serial().equals(peer.serial()) ? ClaimResult.ALIAS : ClaimResult.TAKEN;
     }
 
     synchronized void release(PeerClient holder) {

@@ -11,46 +11,49 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This agent's end of the channel: it listens, keeps a connection to each peer and sends requests. Every method may be
- * called from any thread.
+ * An agent's endpoint for authenticated requests to and from other agents. The channel listens for incoming
+ * connections and keeps one outgoing connection to each peer. Both sides prove by mutual TLS that they know the
+ * {@link ClusterSecret}. This class is thread-safe.
  */
 public final class PeerChannel implements AutoCloseable {
-    private final ConnectionsByName names = new ConnectionsByName();
+    private final ConnectionsByName connectionsByName = new ConnectionsByName();
     private final Map<InetSocketAddress, PeerClient> clients = new HashMap<>();
-    private final RefusalLog log;
+    private final RefusalLog refusalLog;
     private final TlsIdentity identity;
     private final PeerLimits limits;
     private final PeerServer server;
-    private volatile Set<InetAddress> expected = Set.of();
+    private volatile Set<InetAddress> peerAddresses = Set.of();
     private boolean closed;
 
     /**
-     * A channel that does nothing until {@link #start()}.
+     * Creates a channel that does not listen until {@link #start()} is called.
      *
-     * @param name what the others call this agent: 1..253 letters, digits, dots, - and _
-     * @param listen a literal address and a port; 0 takes any
-     * @param secrets at least one: the first signs this agent's certificate; peers may use any of them
-     * @param handler answers requests
-     * @param counters counts refusals
-     * @throws GeneralSecurityException if the JDK lacks an algorithm
+     * @param name this agent's name: 1 to 253 letters, digits, dots, hyphens and underscores
+     * @param listenAddress a literal address and a port; port 0 selects a free port
+     * @param secrets at least one secret; the first signs this agent's certificate, and peers may use any of them
+     * @param handler handles incoming requests
+     * @param counters counts refused connections and requests
+     * @throws GeneralSecurityException if the JDK lacks a required algorithm
      */
     public PeerChannel(
             String name,
-            InetSocketAddress listen,
+            InetSocketAddress listenAddress,
             List<ClusterSecret> secrets,
             PeerHandler handler,
             RefusalLog.PeerCounters counters,
             PeerLimits limits)
             throws GeneralSecurityException {
-        this.log = new RefusalLog(counters);
+        this.refusalLog = new RefusalLog(counters);
         this.identity = new TlsIdentity(name, secrets);
         this.limits = limits;
-        this.server = new PeerServer(listen, identity, limits, handler, log, this::isExpected, this::onPeerConnected);
+        this.server = new PeerServer(
+                listenAddress, identity, limits, handler, refusalLog, this::isExpected, this::onPeerConnected);
     }
 
     /** Starts listening, and retries on failure; see {@link #fault()}. */
@@ -58,17 +61,17 @@ public final class PeerChannel implements AutoCloseable {
         server.start();
     }
 
-    /** {@return why nobody can connect to this agent; empty if they can} */
+    /** Returns the reason why the channel is not listening, or empty if it is listening. */
     public String fault() {
         return server.fault();
     }
 
-    /** {@return the port it listens at, 0 if it does not} */
+    /** Returns the bound port, or 0 if the channel is not listening. */
     public int port() {
         return server.port();
     }
 
-    /** {@return the number of incoming connections, authenticated or not} */
+    /** Returns the number of incoming connections, including unauthenticated ones. */
     public int connections() {
         return server.connections();
     }
@@ -79,30 +82,31 @@ public final class PeerChannel implements AutoCloseable {
             return;
         }
         Set<InetSocketAddress> wanted = new HashSet<>(addresses);
-        expected = wanted.stream().map(InetSocketAddress::getAddress).collect(Collectors.toSet());
+        peerAddresses = wanted.stream().map(InetSocketAddress::getAddress).collect(Collectors.toSet());
         clients.entrySet().removeIf(entry -> {
-            boolean gone = !wanted.contains(entry.getKey());
-            if (gone) {
+            boolean obsolete = !wanted.contains(entry.getKey());
+            if (obsolete) {
                 entry.getValue().close();
             }
-            return gone;
+            return obsolete;
         });
         for (InetSocketAddress address : wanted) {
-            clients.computeIfAbsent(address, this::client);
+            clients.computeIfAbsent(address, this::startClient);
         }
     }
 
     private boolean isExpected(InetAddress address) {
-        return expected.contains(address);
+        return peerAddresses.contains(address);
     }
 
-    private PeerClient client(InetSocketAddress address) {
-        PeerClient client = new PeerClient(address, identity, limits, names, log, this::onReleased);
+    private PeerClient startClient(InetSocketAddress address) {
+        PeerClient client =
+                new PeerClient(address, identity, limits, connectionsByName, refusalLog, this::onClientDisconnected);
         client.start();
         return client;
     }
 
-    /** {@return every address that is to be connected, in a stable order} */
+    /** Returns the state of each address that was passed to {@link #connect}, sorted by address. */
     public synchronized List<PeerState> peers() {
         return clients.values().stream()
                 .map(PeerClient::state)
@@ -111,26 +115,25 @@ public final class PeerChannel implements AutoCloseable {
     }
 
     /**
-     * Asks a peer and waits for the answer.
+     * Sends a request to a peer and blocks until the response arrives or the timeout expires.
      *
-     * @param name as its certificate names it
-     * @param timeout the longest time to wait
+     * @param name the name in the peer's certificate
      */
     public ChannelResponse ask(String name, String request, Duration timeout) {
-        PeerClient known = null;
-        synchronized (this) {
-            for (PeerClient client : clients.values()) {
-                if (Objects.equals(client.name(), name) && (known == null || client.isConnected())) {
-                    known = client;
-                }
-            }
-        }
-        return known == null
-                ? new ChannelResponse.None(PeerRefusal.UNREACHABLE, "no address of " + name + " is known")
-                : known.ask(request, timeout);
+        return findClient(name)
+                .map(client -> client.ask(request, timeout))
+                .orElseGet(
+                        () -> new ChannelResponse.None(PeerRefusal.UNREACHABLE, "no address of " + name + " is known"));
     }
 
-    /** Connects back at once to a peer that has just connected. */
+    /** Finds a client for the named peer, and prefers a connected one. */
+    private synchronized Optional<PeerClient> findClient(String name) {
+        return clients.values().stream()
+                .filter(client -> Objects.equals(client.name(), name))
+                .max(Comparator.comparing(PeerClient::isConnected));
+    }
+
+    /** Skips the reconnect backoff for a peer that has just connected to this agent, because that peer is up again. */
     private synchronized void onPeerConnected(InetSocketAddress from) {
         for (PeerClient client : clients.values()) {
             if (client.address().getAddress().equals(from.getAddress()) && !client.isConnected()) {
@@ -139,10 +142,10 @@ public final class PeerChannel implements AutoCloseable {
         }
     }
 
-    /** Another address of the same peer may still lead to it. */
-    private synchronized void onReleased(PeerClient released) {
+    /** After a connection has ended, lets the clients for the peer's other addresses try immediately. */
+    private synchronized void onClientDisconnected(PeerClient disconnected) {
         clients.values().stream()
-                .filter(client -> client != released && Objects.equals(client.name(), released.name()))
+                .filter(client -> client != disconnected && Objects.equals(client.name(), disconnected.name()))
                 .forEach(PeerClient::wake);
     }
 
@@ -154,12 +157,15 @@ public final class PeerChannel implements AutoCloseable {
         clients.clear();
     }
 
-    /** Answers requests. Called from several threads at once; may block, but for less than {@link PeerLimits#request()}. */
+    /**
+     * Handles incoming requests. The channel calls it from several threads at once. It may block, but must return
+     * within {@link PeerLimits#request()}.
+     */
     @FunctionalInterface
     public interface PeerHandler {
 
         /**
-         * {@return the answer, no longer than {@link PeerLimits#frameBytes()}} An exception closes the connection.
+         * Returns the response, which must fit into {@link PeerLimits#frameBytes()}. An exception closes the connection.
          *
          * @param from the name in the caller's certificate
          */
@@ -169,20 +175,21 @@ public final class PeerChannel implements AutoCloseable {
     /** The result of a request to a peer. */
     public sealed interface ChannelResponse {
 
+        /** The peer has responded. */
         record Answer(String body) implements ChannelResponse {}
 
-        /** The peer did not answer, or can't be asked. */
+        /** The request could not be sent, or no response arrived. The detail supplements the reason and may be blank. */
         record None(PeerRefusal reason, String detail) implements ChannelResponse {}
     }
 
     /**
-     * An address at which a peer is expected.
+     * The state of the outgoing connection to one address.
      *
-     * @param address where
-     * @param name who answered there last; null before anybody did
-     * @param connected whether that peer can be asked now, at this address or at another of its own
-     * @param refusal why not; null if connected, and before the first attempt
-     * @param detail the reason in more words, empty if none
+     * @param address the address that the channel connects to
+     * @param name the agent that last authenticated at this address, if any
+     * @param connected whether that agent is connected now, at this address or at another of its addresses
+     * @param refusal why the last attempt failed; absent while connected and before the first attempt
+     * @param detail text that supplements the refusal; may be blank
      */
     public record PeerState(
             InetSocketAddress address,

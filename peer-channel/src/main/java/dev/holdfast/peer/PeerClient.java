@@ -27,36 +27,39 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a connection to one address and sends requests over it. */
+/**
+ * Maintains the outgoing connection to one address for a {@link PeerChannel}, and sends requests over it. A
+ * virtual thread connects, waits until the connection ends, and reconnects with exponential backoff.
+ */
 final class PeerClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
 
-    /** Requests without an answer yet; more means that the peer does not keep up. */
-    private static final int MAX_PENDING = 32;
+    /** The limit for requests in flight. Reaching it means that the peer is overloaded. */
+    private static final int MAX_PENDING_REQUESTS = 32;
 
-    private static final ChannelResponse ENDED = new ChannelResponse.None(PeerRefusal.CUT_OFF, "");
+    private static final ChannelResponse CONNECTION_CLOSED = new ChannelResponse.None(PeerRefusal.CUT_OFF, "");
 
     private final InetSocketAddress address;
     private final TlsIdentity identity;
     private final PeerLimits limits;
-    private final ConnectionsByName names;
-    private final RefusalLog log;
+    private final ConnectionsByName connectionsByName;
+    private final RefusalLog refusalLog;
     private final Consumer<PeerClient> onRelease;
-    private final Semaphore wake = new Semaphore(0);
-    private final AtomicInteger numbers = new AtomicInteger();
+    private final Semaphore wakeUps = new Semaphore(0);
+    private final AtomicInteger requestIds = new AtomicInteger();
     private volatile boolean closed;
     private volatile @Nullable Session session;
     private volatile @Nullable String name;
     private volatile @Nullable RefusedException failure;
-    private long pauseNanos;
+    private long backoffNanos;
 
     /** A connection and its pending requests. */
     private final class Session extends PeerConnection {
         private final Map<Integer, CompletableFuture<ChannelResponse>> pending = new ConcurrentHashMap<>();
-        /** Empty if the connection ended first. */
-        private final CompletableFuture<Optional<AuthenticatedPeer>> greeted = new CompletableFuture<>();
+        /** Completes with the peer when its greeting frame arrives, or with empty if the connection ends first. */
+        private final CompletableFuture<Optional<AuthenticatedPeer>> greeting = new CompletableFuture<>();
 
-        private final CompletableFuture<RefusedException> outcome = new CompletableFuture<>();
+        private final CompletableFuture<RefusedException> closeReason = new CompletableFuture<>();
         private @Nullable AuthenticatedPeer server;
 
         Session(Channel connected) {
@@ -70,23 +73,23 @@ final class PeerClient implements AutoCloseable {
 
         @Override
         void onFrame(Frame frame) {
-            if (greeted.isDone()) {
-                CompletableFuture<ChannelResponse> asked = pending.get(frame.number());
-                if (asked != null) {
-                    asked.complete(new ChannelResponse.Answer(frame.body()));
+            if (greeting.isDone()) {
+                CompletableFuture<ChannelResponse> response = pending.get(frame.number());
+                if (response != null) {
+                    response.complete(new ChannelResponse.Answer(frame.body()));
                 }
             } else if (server == null || frame.number() != GREETING) {
                 end(PeerRefusal.MALFORMED, "no greeting");
             } else {
-                greeted.complete(Optional.of(server));
+                greeting.complete(Optional.of(server));
             }
         }
 
         @Override
         void onEnd(RefusedException reason) {
-            outcome.complete(reason);
-            greeted.complete(Optional.empty());
-            pending.values().forEach(asked -> asked.complete(ENDED));
+            closeReason.complete(reason);
+            greeting.complete(Optional.empty());
+            pending.values().forEach(response -> response.complete(CONNECTION_CLOSED));
         }
 
         void close() {
@@ -94,21 +97,26 @@ final class PeerClient implements AutoCloseable {
         }
     }
 
-    /** @param onRelease called when the peer's connection has ended, so that another of its addresses may try */
+    /**
+     * Creates a client that does not connect until {@link #start} is called.
+     *
+     * @param onRelease called after an established connection has ended, so that the peer's other addresses can be
+     *     tried
+     */
     PeerClient(
             InetSocketAddress address,
             TlsIdentity identity,
             PeerLimits limits,
-            ConnectionsByName names,
-            RefusalLog log,
+            ConnectionsByName connectionsByName,
+            RefusalLog refusalLog,
             Consumer<PeerClient> onRelease) {
         this.address = address;
         this.identity = identity;
         this.limits = limits;
-        this.names = names;
-        this.log = log;
+        this.connectionsByName = connectionsByName;
+        this.refusalLog = refusalLog;
         this.onRelease = onRelease;
-        this.pauseNanos = limits.retryMin().toNanos();
+        this.backoffNanos = limits.retryMin().toNanos();
     }
 
     void start() {
@@ -129,30 +137,31 @@ final class PeerClient implements AutoCloseable {
     }
 
     PeerState state() {
-        String known = name;
-        boolean connected = isConnected() || (known != null && names.isHeld(known) && failure == null);
-        RefusedException why = failure;
-        return connected || why == null
-                ? new PeerState(address, known, connected, null, "")
-                : new PeerState(address, known, false, why.refusal(), why.detail());
+        String peerName = name;
+        boolean connected =
+                isConnected() || (peerName != null && connectionsByName.isHeld(peerName) && failure == null);
+        RefusedException lastFailure = failure;
+        return connected || lastFailure == null
+                ? new PeerState(address, peerName, connected, null, "")
+                : new PeerState(address, peerName, false, lastFailure.refusal(), lastFailure.detail());
     }
 
-    /** Tries at once, if it is waiting for its next attempt. */
+    /** Cuts the current backoff short. */
     void wake() {
-        wake.release();
+        wakeUps.release();
     }
 
     private void run() {
         while (!closed) {
             try {
-                attempt();
+                connectAndServe();
             } catch (RefusedException e) {
-                failed(e);
+                recordFailure(e);
             } catch (RuntimeException e) {
                 LOG.error("Peers: the connection to {} failed", PeerServer.text(address), e);
                 failure = new RefusedException(PeerRefusal.CUT_OFF, e.toString());
             }
-            pause();
+            backOff();
         }
     }
 
@@ -172,19 +181,21 @@ final class PeerClient implements AutoCloseable {
                     PeerRefusal.UNREACHABLE,
                     cause instanceof ConnectTimeoutException ? "Connect timed out" : NetworkLoop.reason(cause));
         }
-        Session link = new Session(connected.channel());
-        NetworkLoop.LOOP.execute(() -> link.start(link.tls(address.getAddress())));
-        return link;
+        Session newSession = new Session(connected.channel());
+        NetworkLoop.LOOP.execute(
+                () -> newSession.start(newSession.tls(identity.newClientEngine(address.getAddress()))));
+        return newSession;
     }
 
-    private void attempt() throws RefusedException {
-        Session link = connect();
+    /** Connects once, and blocks for as long as the connection is in use. */
+    private void connectAndServe() throws RefusedException {
+        Session newSession = connect();
         try {
-            AuthenticatedPeer peer = link.greeted.join().orElseThrow(link.outcome::join);
+            AuthenticatedPeer peer = newSession.greeting.join().orElseThrow(newSession.closeReason::join);
             if (closed) {
                 return;
             }
-            switch (names.claim(peer, this)) {
+            switch (connectionsByName.claim(peer, this)) {
                 case TAKEN ->
                     throw new RefusedException(
                             PeerRefusal.NAME_TAKEN,
@@ -192,12 +203,13 @@ final class PeerClient implements AutoCloseable {
                 case ALIAS -> {
                     name = peer.name();
                     failure = null;
-                    pauseNanos = limits.idle().toNanos();
+                    // Another client serves this peer, so this address only needs an occasional check.
+                    backoffNanos = limits.idle().toNanos();
                 }
-                case FIRST -> runSession(link, peer);
+                case FIRST -> runSession(newSession, peer);
             }
         } finally {
-            link.close();
+            newSession.close();
         }
     }
 
@@ -206,47 +218,49 @@ final class PeerClient implements AutoCloseable {
         session = current;
         name = peer.name();
         failure = null;
-        pauseNanos = limits.retryMin().toNanos();
+        backoffNanos = limits.retryMin().toNanos();
         LOG.info("Peers: connected to {} at {}", name, PeerServer.text(address));
         if (closed) {
             current.close();
         }
-        RefusedException end = current.outcome.join();
-        if (end.refusal() != PeerRefusal.CUT_OFF) {
-            log.refused(end.refusal(), name + " at " + PeerServer.text(address), end.detail());
+        RefusedException reason = current.closeReason.join();
+        if (reason.refusal() != PeerRefusal.CUT_OFF) {
+            refusalLog.refused(reason.refusal(), name + " at " + PeerServer.text(address), reason.detail());
         }
-        failure = end;
+        failure = reason;
         session = null;
-        names.release(this);
+        connectionsByName.release(this);
         if (!closed) {
             LOG.warn(
                     "Peers: no longer connected to {}: {}",
                     name,
-                    end.detail().isEmpty() ? end.refusal().text() : end.detail());
+                    reason.detail().isEmpty() ? reason.refusal().text() : reason.detail());
             onRelease.accept(this);
         }
     }
 
-    private void failed(RefusedException e) {
+    private void recordFailure(RefusedException e) {
         failure = e;
-        pauseNanos = Math.min(pauseNanos * 2, limits.retryMax().toNanos());
+        backoffNanos = Math.min(backoffNanos * 2, limits.retryMax().toNanos());
         // An agent that is down does not count as a refusal.
         if (!closed && e.refusal() != PeerRefusal.UNREACHABLE && e.refusal() != PeerRefusal.CUT_OFF) {
-            log.refused(e.refusal(), PeerServer.text(address), e.detail());
+            refusalLog.refused(e.refusal(), PeerServer.text(address), e.detail());
         }
     }
 
-    private void pause() {
-        long pause = pauseNanos / 2 + ThreadLocalRandom.current().nextLong(pauseNanos / 2 + 1);
+    /** Sleeps for a random 50 to 100 percent of the backoff, or until {@link #wake} is called. */
+    private void backOff() {
+        long delayNanos = backoffNanos / 2 + ThreadLocalRandom.current().nextLong(backoffNanos / 2 + 1);
         try {
-            if (!closed && wake.tryAcquire(pause, TimeUnit.NANOSECONDS)) {
-                wake.drainPermits();
+            if (!closed && wakeUps.tryAcquire(delayNanos, TimeUnit.NANOSECONDS)) {
+                wakeUps.drainPermits();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
+    /** Sends a request and blocks for the response. Failures are returned, not thrown. */
     ChannelResponse ask(String request, Duration timeout) {
         Session current = session;
         if (current == null) {
@@ -254,17 +268,18 @@ final class PeerClient implements AutoCloseable {
             return new ChannelResponse.None(
                     state.refusal() == null ? PeerRefusal.UNREACHABLE : state.refusal(), state.detail());
         }
-        if (current.pending.size() >= MAX_PENDING) {
-            return new ChannelResponse.None(PeerRefusal.TOO_MANY, MAX_PENDING + " requests wait for an answer");
+        if (current.pending.size() >= MAX_PENDING_REQUESTS) {
+            return new ChannelResponse.None(
+                    PeerRefusal.TOO_MANY, MAX_PENDING_REQUESTS + " requests wait for an answer");
         }
-        int number = numbers.incrementAndGet();
-        CompletableFuture<ChannelResponse> answer = new CompletableFuture<>();
-        current.pending.put(number, answer);
+        int requestId = requestIds.incrementAndGet();
+        CompletableFuture<ChannelResponse> response = new CompletableFuture<>();
+        current.pending.put(requestId, response);
         try {
-            var _ = current.send(number, request);
-            return current.outcome.isDone()
-                    ? answer.getNow(ENDED)
-                    : answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = current.send(requestId, request);
+            return current.closeReason.isDone()
+                    ? response.getNow(CONNECTION_CLOSED)
+                    : response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             if (current.silence().compareTo(limits.silence()) >= 0) {
                 // The host or the route is down. The kernel would need 15 minutes to notice.
@@ -274,12 +289,12 @@ final class PeerClient implements AutoCloseable {
         } catch (RefusedException e) {
             return new ChannelResponse.None(e.refusal(), e.detail());
         } catch (ExecutionException e) {
-            return ENDED;
+            return CONNECTION_CLOSED;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new ChannelResponse.None(PeerRefusal.CUT_OFF, "interrupted");
         } finally {
-            current.pending.remove(number);
+            current.pending.remove(requestId);
         }
     }
 
@@ -291,6 +306,6 @@ final class PeerClient implements AutoCloseable {
         if (current != null) {
             current.close();
         }
-        names.release(this);
+        connectionsByName.release(this);
     }
 }

@@ -15,30 +15,30 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.codec.LengthFieldPrepender;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
-import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
 
 /**
- * What both ends of a connection share: TLS, frames, and limits for time and size. Its state belongs to the loop.
+ * The Netty handler logic that the client and server sides of a connection share: TLS, framing, and limits on
+ * time and size. Its state is confined to the {@link NetworkLoop}, except where a method says otherwise.
  *
- * <p>A frame is a 4-byte length of the rest, a 4-byte number that matches an answer to its request, and UTF-8 text.
+ * <p>A frame consists of a 4-byte length, a 4-byte id that matches a response to its request, and UTF-8 text.
  */
 abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /**
-     * The number of the server's first frame, which is empty. In TLS 1.3 the client finishes before
-     * the server has checked its certificate, so it needs this confirmation.
+     * The id of the greeting, an empty frame that the server sends first. In TLS 1.3 the client finishes its
+     * handshake before the server has verified the client's certificate, so the client needs this confirmation.
      */
     static final int GREETING = 0;
 
-    /** An agent's side of a handshake takes less than 2 KB. */
+    /** The input limit before authentication. A real agent's handshake takes less than 2 KB. */
     static final int HANDSHAKE_BYTES = 8 * 1024;
 
+    /** A decoded request or response. */
     record Frame(int number, String body) {}
 
     final Channel channel;
@@ -47,7 +47,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     private final Deadline deadline;
     private long bytesLeft = HANDSHAKE_BYTES;
     private boolean idle;
-    private boolean ended;
+    private boolean disconnected;
     private volatile long lastByteNanos = System.nanoTime();
 
     PeerConnection(Channel channel, TlsIdentity identity, PeerLimits limits) {
@@ -57,15 +57,20 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
         this.deadline = new Deadline(channel, this::timeOut);
     }
 
-    /** The other side has proven the secret. */
+    /** Called when the TLS handshake has proven that the other side knows the secret. */
     abstract void onAuthenticated(AuthenticatedPeer peer);
 
+    /** Called for each valid frame. */
     abstract void onFrame(Frame frame);
 
-    /** Called once, with the first reason. */
+    /** Called once when the connection ends, with the first reason that was reported. */
     abstract void onEnd(RefusedException reason);
 
-    /** Builds the pipeline around {@link #tls}, or around a handler that replaces itself with it. */
+    /**
+     * Builds the pipeline and starts reading.
+     *
+     * @param tls an {@link SslHandler}, or a handler that later replaces itself with one
+     */
     final void start(ChannelInboundHandlerAdapter tls) {
         deadline.start(limits.handshake());
         channel.pipeline()
@@ -79,10 +84,9 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
         channel.config().setAutoRead(true);
     }
 
-    /** @param server the address to connect to; null to be the server */
-    final SslHandler tls(@Nullable InetAddress server) {
-        SSLEngine engine = identity.engine(server);
-        // Signatures take milliseconds, so they are not computed on the loop.
+    /** Creates a TLS handler that reports the result of its handshake to this connection. */
+    final SslHandler tls(SSLEngine engine) {
+        // Signing takes milliseconds, so the handshake's delegated tasks run outside the event loop.
         SslHandler tls = new SslHandler(engine, Thread::startVirtualThread);
         tls.setHandshakeTimeoutMillis(0);
         var _ = tls.handshakeFuture().addListener(handshake -> {
@@ -111,15 +115,17 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
         }
     }
 
-    /** The idle limit applies to the next frame's first byte, the request limit to the rest. */
+    /**
+     * Resets the limits for the next frame. The idle timeout applies until its first byte, then the request timeout.
+     */
     final void expectFrame() {
         idle = true;
-        // With room for TLS, and for what is read together with the frame's end.
+        // Leave room for TLS overhead, and for bytes of later frames that arrive in the same read.
         bytesLeft = 2L * limits.frameBytes() + 4 * NetworkLoop.READ_BYTES;
         deadline.start(limits.idle());
     }
 
-    /** Sits before TLS, which would otherwise collect input without a limit while a handshake waits. */
+    /** Limits raw input. It precedes the TLS handler, which would buffer without limit during a delayed handshake. */
     private final class InputLimit extends SimpleChannelInboundHandler<ByteBuf> {
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
@@ -143,25 +149,26 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
         if (length < 0
                 || !ByteBufUtil.isText(frame, frame.readerIndex() + Integer.BYTES, length, StandardCharsets.UTF_8)) {
             end(PeerRefusal.MALFORMED, "not a number and UTF-8 text");
-        } else if (!ended) {
+        } else if (!disconnected) {
             expectFrame();
             onFrame(new Frame(frame.readInt(), frame.toString(StandardCharsets.UTF_8)));
         }
     }
 
     /** Sends a frame, and ends the connection if that is not done in time. Any thread may call it. */
-    final ChannelFuture send(int number, String body) throws RefusedException {
+    final ChannelFuture send(int id, String body) throws RefusedException {
         int length = ByteBufUtil.utf8Bytes(body);
         if (length > limits.frameBytes()) {
             throw new RefusedException(PeerRefusal.TOO_LARGE, length + " bytes to send");
         }
-        ByteBuf frame = channel.alloc().buffer(Integer.BYTES + length).writeInt(number);
+        ByteBuf frame = channel.alloc().buffer(Integer.BYTES + length).writeInt(id);
         ByteBufUtil.reserveAndWriteUtf8(frame, body, length);
         ChannelFuture sent = channel.writeAndFlush(frame);
         Future<?> timer = startRequestTimer();
         return sent.addListener(_ -> timer.cancel(false));
     }
 
+    /** Starts a timer that disconnects after the request timeout, unless the caller cancels it. */
     final Future<?> startRequestTimer() {
         return channel.eventLoop().schedule(this::timeOut, limits.request().toNanos(), TimeUnit.NANOSECONDS);
     }
@@ -170,7 +177,6 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
         end(PeerRefusal.TOO_SLOW, "timed out");
     }
 
-    /** {@return for how long nothing has arrived} */
     final Duration silence() {
         return Duration.ofNanos(System.nanoTime() - lastByteNanos);
     }
@@ -182,26 +188,26 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** Closes the connection. Any thread may call it. */
     final void end(RefusedException reason) {
         if (channel.eventLoop().inEventLoop()) {
-            report(reason);
+            reportDisconnect(reason);
         }
-        // Later, so that TLS can still send its alert, or the end of its handshake.
+        // Close in a later task, so that TLS can still send its alert or the end of its handshake.
         channel.eventLoop().execute(() -> {
-            report(reason);
+            reportDisconnect(reason);
             NetworkLoop.close(channel);
         });
     }
 
-    /** Settles why the connection ends, before it is closed. */
-    private void report(RefusedException reason) {
-        if (!ended) {
-            ended = true;
+    /** Reports the first reason for a disconnect to the subclass, and ignores later ones. */
+    private void reportDisconnect(RefusedException reason) {
+        if (!disconnected) {
+            disconnected = true;
             onEnd(reason);
         }
     }
 
     @Override
     public final void channelInactive(ChannelHandlerContext context) {
-        report(new RefusedException(PeerRefusal.CUT_OFF, "closed by the other side"));
+        reportDisconnect(new RefusedException(PeerRefusal.CUT_OFF, "closed by the other side"));
     }
 
     @Override

@@ -5,30 +5,36 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits connections. Unauthenticated ones wait in a pool: one for each expected peer address, and one
- * for all other addresses. A connection that sends the {@linkplain CertificateAuthority#knock knock} moves on to a second pool. A
- * full pool drops a random connection. So a flood does not lock out a peer, which leaves the first pool quickly.
+ * Limits the incoming connections of a {@link PeerServer}, so that a connection flood cannot lock out real
+ * peers.
+ *
+ * <p>Unauthenticated connections wait in pools of a fixed size, and a full pool evicts a random connection. Each
+ * known peer address has its own pool; all other addresses share one. A connection that sends the
+ * {@linkplain CertificateAuthority#knock server name hint} is promoted to a separate pool, out of the flood's
+ * reach.
  *
  * <p>A handshake costs the server more CPU than the client, so each pool also limits the handshake rate.
  */
 final class PeerConnectionLimiter {
     private final PeerLimits limits;
 
-    /** Two for each address that was ever expected. */
+    /** Pools are never removed. There are at most two for each peer address, and two shared ones. */
     private final Map<PoolKey, Pool> pools = new HashMap<>();
 
     private final Map<InetAddress, Integer> authenticatedByAddress = new HashMap<>();
 
-    /** @param expected the peer address; null for all other addresses */
-    private record PoolKey(@Nullable InetAddress expected, boolean knocked) {}
+    /** Identifies a pool. The peer address is empty for the pools that all unknown addresses share. */
+    private record PoolKey(Optional<InetAddress> peerAddress, boolean promoted) {}
 
+    /** A group of unauthenticated connections that share a size limit and a handshake rate. */
     private static final class Pool {
         private final List<Slot> slots = new ArrayList<>();
-        private long nextTurnNanos = System.nanoTime();
+        private long nextHandshakeNanos = System.nanoTime();
     }
 
     PeerConnectionLimiter(PeerLimits limits) {
@@ -36,13 +42,13 @@ final class PeerConnectionLimiter {
     }
 
     /**
-     * {@return a slot for an unauthenticated connection}
+     * Registers a new, unauthenticated connection.
      *
-     * @param expected whether a peer is expected at the address
-     * @param evict ends the connection, if it has to make room for another
+     * @param isPeerAddress whether the address belongs to a known peer
+     * @param evict closes the connection if a newer one displaces it
      */
-    Slot enter(InetAddress address, boolean expected, Runnable evict) {
-        Slot slot = new Slot(address, expected ? address : null, evict);
+    Slot enter(InetAddress address, boolean isPeerAddress, Runnable evict) {
+        Slot slot = new Slot(address, isPeerAddress ? Optional.of(address) : Optional.empty(), evict);
         slot.moveToPool(false);
         return slot;
     }
@@ -58,38 +64,38 @@ final class PeerConnectionLimiter {
                 .sum();
     }
 
-    /** A connection that counts until it is closed. */
+    /** The registration of one connection. It counts towards the limits until it is closed. */
     final class Slot implements AutoCloseable {
         private final InetAddress address;
-        private final @Nullable InetAddress expected;
+        private final Optional<InetAddress> peerAddress;
         private final Runnable evict;
         private @Nullable Pool pool;
         private boolean authenticated;
 
-        private Slot(InetAddress address, @Nullable InetAddress expected, Runnable evict) {
+        private Slot(InetAddress address, Optional<InetAddress> peerAddress, Runnable evict) {
             this.address = address;
-            this.expected = expected;
+            this.peerAddress = peerAddress;
             this.evict = evict;
         }
 
-        private void moveToPool(boolean knocked) {
-            @Nullable Slot victim = null;
+        private void moveToPool(boolean promoted) {
+            Slot victim = null;
             synchronized (PeerConnectionLimiter.this) {
                 leavePool();
-                Pool next = pools.computeIfAbsent(new PoolKey(expected, knocked), _ -> new Pool());
-                if (next.slots.size() >= limits.handshakes()) {
-                    victim = next.slots.remove(ThreadLocalRandom.current().nextInt(next.slots.size()));
+                Pool target = pools.computeIfAbsent(new PoolKey(peerAddress, promoted), _ -> new Pool());
+                if (target.slots.size() >= limits.handshakes()) {
+                    victim = target.slots.remove(ThreadLocalRandom.current().nextInt(target.slots.size()));
                     victim.pool = null;
                 }
-                next.slots.add(this);
-                pool = next;
+                target.slots.add(this);
+                pool = target;
             }
             if (victim != null) {
                 victim.evict.run();
             }
         }
 
-        /** Moves the connection to the pool for likely peers. */
+        /** Moves the connection to the pool for clients that sent a valid server name hint. */
         void knock() {
             if (isInPool()) {
                 moveToPool(true);
@@ -102,19 +108,19 @@ final class PeerConnectionLimiter {
             }
         }
 
-        /** {@return whether the rate limit allows a handshake now} */
+        /** Takes a permit from the pool's handshake rate limit. Returns false if none is available yet. */
         boolean takeTurn() {
             synchronized (PeerConnectionLimiter.this) {
                 long now = System.nanoTime();
-                if (pool == null || now - pool.nextTurnNanos < 0) {
+                if (pool == null || now - pool.nextHandshakeNanos < 0) {
                     return false;
                 }
-                pool.nextTurnNanos = now + limits.handshakeInterval().toNanos();
+                pool.nextHandshakeNanos = now + limits.handshakeInterval().toNanos();
                 return true;
             }
         }
 
-        /** Marks the connection as authenticated; {@return false if it was dropped or a limit is reached} */
+        /** Marks the connection as authenticated. Returns false if it was evicted or a connection limit is reached. */
         boolean markAuthenticated() {
             synchronized (PeerConnectionLimiter.this) {
                 if (pool == null

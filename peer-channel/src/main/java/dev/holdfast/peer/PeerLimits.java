@@ -3,21 +3,21 @@ package dev.holdfast.peer;
 import java.time.Duration;
 
 /**
- * Resource limits. Frames are buffered completely, so memory use is at most a small multiple of {@code connections}
- * times {@code frameBytes}.
+ * The resource limits and timeouts of a {@link PeerChannel}. Frames are buffered completely, so memory use is at
+ * most a small multiple of the number of connections times the frame size.
  *
- * @param connections authenticated connections in total
- * @param connectionsPerAddress authenticated connections from one address
- * @param handshakes unauthenticated connections in each pool of {@link PeerConnectionLimiter}
- * @param handshakeInterval minimum time between two handshakes in one pool
- * @param requestsPerConnection concurrent requests; reading pauses at this limit
- * @param frameBytes the longest message
- * @param handshake time limit for a handshake
- * @param request time limit for receiving the rest of a message, and for answering
+ * @param connections the limit for authenticated incoming connections
+ * @param connectionsPerAddress the limit for authenticated connections from one address
+ * @param handshakes the limit for unauthenticated connections in each pool of {@link PeerConnectionLimiter}
+ * @param handshakeInterval the minimum time between two handshakes in one pool
+ * @param requestsPerConnection the limit for concurrent requests; reading pauses while it is reached
+ * @param frameBytes the maximum size of a message
+ * @param handshake the timeout for connecting, and for the TLS handshake
+ * @param request the timeout for receiving a message once it has begun, and for responding
  * @param idle how long a connection may be idle
- * @param silence a request time-out causes a reconnect if nothing has arrived for this long
- * @param retryMin the first pause between two attempts to connect
- * @param retryMax the longest pause
+ * @param silence a request timeout causes a reconnect if no byte has arrived for this long
+ * @param retryMin the initial delay between connection attempts
+ * @param retryMax the maximum delay between connection attempts
  */
 public record PeerLimits(
         int connections,
@@ -34,16 +34,16 @@ public record PeerLimits(
         Duration retryMax) {
 
     public static final PeerLimits DEFAULT = new PeerLimits(
-            128,
-            8,
-            32,
-            Duration.ofMillis(100),
-            4,
-            64 * 1024,
-            Duration.ofSeconds(5),
-            Duration.ofSeconds(5),
-            Duration.ofSeconds(60),
-            Duration.ofSeconds(5),
-            Duration.ofMillis(500),
-            Duration.ofSeconds(5));
+            /* maxConnections= */ 128,
+            /* maxConnectionsPerAddress= */ 8,
+            /* maxPendingHandshakes= */ 32,
+            /* handshakeInterval= */ Duration.ofMillis(100),
+            /* maxRequestsPerConnection= */ 4,
+            /* maxFrameBytes= */ 64 * 1024,
+            /* handshakeTimeout= */ Duration.ofSeconds(5),
+            /* requestTimeout= */ Duration.ofSeconds(5),
+            /* idleTimeout= */ Duration.ofSeconds(60),
+            /* deadPeerTimeout= */ Duration.ofSeconds(5),
+            /* minBackoff= */ Duration.ofMillis(500),
+            /* maxBackoff= */ Duration.ofSeconds(5));
 }

@@ -2,31 +2,34 @@ package dev.holdfast.peer;
 
 import java.util.Locale;
 
-/** Why a connection or a request was refused, or a peer can't be asked. Shared by status, log, metrics and tests. */
+/**
+ * The reason why a connection or request between agents was refused or failed. It appears in the status, the log
+ * and metrics.
+ */
 public enum PeerRefusal {
     /** The first bytes are not TLS: another program, or a port scanner. */
     NOT_TLS("it does not speak TLS"),
-    /** Another TLS version, or replayed or modified bytes. */
+    /** The other side uses another TLS version, or its bytes were replayed or modified. */
     HANDSHAKE_FAILED("the TLS handshake failed"),
-    /** A certificate that none of our secrets signed, or ours was not accepted there. */
+    /** One side's certificate is not signed by any secret that the other side accepts. */
     WRONG_TOKEN("it does not have the same token"),
-    /** The right secret, but a name that no agent may have. */
+    /** The other side knows the secret, but uses an invalid name. */
     BAD_NAME("its certificate does not name an agent"),
-    /** We have reached ourselves. */
+    /** The agent has connected to itself. */
     SELF("it is this agent itself"),
     /** Two different agents use the same name. */
     NAME_TAKEN("another agent uses the same name"),
-    /** Handshake, request or answer did not come in time. */
+    /** A handshake, request or response timed out. */
     TOO_SLOW("it was too slow"),
     /** Too many connections, in total or from one address, or too many open requests. */
     TOO_MANY("there are too many connections or requests already"),
-    /** A frame longer than the limit. */
+    /** A frame exceeds the size limit. */
     TOO_LARGE("the message is too large"),
-    /** A frame or message that can't be understood. */
+    /** A frame or message cannot be parsed. */
     MALFORMED("the message is malformed"),
-    /** A message of a kind that is not known here: perhaps of a newer version. */
+    /** The message type is unknown, perhaps because the sender runs a newer version. */
     UNKNOWN_REQUEST("the request is not known here"),
-    /** Nobody accepts connections at the address. */
+    /** No TCP connection could be established. */
     UNREACHABLE("it can't be reached"),
     /** The connection ended unexpectedly. */
     CUT_OFF("the connection ended");
@@ -37,12 +40,12 @@ public enum PeerRefusal {
         this.text = text;
     }
 
-    /** {@return the name as status, log and metrics print it, e.g. {@code wrong-token}} */
+    /** Returns the name used in the status, the log and metrics, for example {@code wrong-token}. */
     public String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** {@return the reason as text, after "refused: "} */
+    /** Returns a description for users, worded to follow "refused ADDRESS: ". */
     public String text() {
         return text;
     }

@@ -22,17 +22,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers authenticated peers. Retries if the listen address is missing or the port is in use. */
+/**
+ * The listening side of a {@link PeerChannel}. It accepts connections, authenticates them by mutual TLS, and
+ * passes their requests to the handler. If the address cannot be bound, it retries periodically.
+ */
 final class PeerServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
-    private static final Duration RETRY = Duration.ofSeconds(2);
+    private static final Duration BIND_RETRY_INTERVAL = Duration.ofSeconds(2);
 
-    private final InetSocketAddress listen;
+    private final InetSocketAddress listenAddress;
     private final TlsIdentity identity;
     private final PeerLimits limits;
     private final PeerChannel.PeerHandler handler;
-    private final RefusalLog log;
-    private final Predicate<InetAddress> expected;
+    private final RefusalLog refusalLog;
+    private final Predicate<InetAddress> isPeerAddress;
     private final Consumer<InetSocketAddress> onPeerConnected;
     private final PeerConnectionLimiter limiter;
     private volatile boolean closed;
@@ -40,23 +43,25 @@ final class PeerServer implements AutoCloseable {
     private volatile String fault = "not started";
 
     /**
-     * @param expected whether a peer may be at an address
-     * @param onPeerConnected receives the address of each peer that connects
+     * Creates a server that does not listen until {@link #start} is called.
+     *
+     * @param isPeerAddress tests whether an address belongs to a known peer
+     * @param onPeerConnected receives the address of each peer that has authenticated
      */
     PeerServer(
-            InetSocketAddress listen,
+            InetSocketAddress listenAddress,
             TlsIdentity identity,
             PeerLimits limits,
             PeerChannel.PeerHandler handler,
-            RefusalLog log,
-            Predicate<InetAddress> expected,
+            RefusalLog refusalLog,
+            Predicate<InetAddress> isPeerAddress,
             Consumer<InetSocketAddress> onPeerConnected) {
-        this.listen = listen;
+        this.listenAddress = listenAddress;
         this.identity = identity;
         this.limits = limits;
         this.handler = handler;
-        this.log = log;
-        this.expected = expected;
+        this.refusalLog = refusalLog;
+        this.isPeerAddress = isPeerAddress;
         this.onPeerConnected = onPeerConnected;
         this.limiter = new PeerConnectionLimiter(limits);
     }
@@ -66,30 +71,32 @@ final class PeerServer implements AutoCloseable {
             return;
         }
         try {
-            // The limiter decides who has to go.
-            listener = new Listener(listen, Integer.MAX_VALUE, client -> new Session(client).open());
+            // The listener needs no client limit, because the PeerConnectionLimiter evicts connections.
+            listener = new Listener(listenAddress, Integer.MAX_VALUE, client -> new Session(client).open());
             fault = "";
-            LOG.info("Peers: listening at {}", text(listen));
+            LOG.info("Peers: listening at {}", text(listenAddress));
         } catch (IOException e) {
-            String reason = "cannot listen at " + text(listen) + ": " + e.getMessage();
+            String reason = "cannot listen at " + text(listenAddress) + ": " + e.getMessage();
             if (!reason.equals(fault)) {
                 LOG.warn("Peers: {}; trying again", reason);
             }
             fault = reason;
             var _ = NetworkLoop.LOOP.schedule(
-                    () -> Thread.startVirtualThread(this::start), RETRY.toMillis(), TimeUnit.MILLISECONDS);
+                    () -> Thread.startVirtualThread(this::start),
+                    BIND_RETRY_INTERVAL.toMillis(),
+                    TimeUnit.MILLISECONDS);
         }
     }
 
-    /** {@return why nobody can connect; empty if they can} */
+    /** Returns the reason why the server is not listening, or empty if it is listening. */
     String fault() {
         return fault;
     }
 
-    /** {@return the port, or 0 if it does not listen} */
+    /** Returns the bound port, or 0 if the server is not listening. */
     int port() {
-        Listener open = listener;
-        return open == null ? 0 : ((InetSocketAddress) open.address()).getPort();
+        Listener current = listener;
+        return current == null ? 0 : ((InetSocketAddress) current.address()).getPort();
     }
 
     int connections() {
@@ -104,30 +111,31 @@ final class PeerServer implements AutoCloseable {
         }
     }
 
-    /** One client. The handler may block, so it is called on virtual threads. */
+    /** One incoming connection. The request handler may block, so it is called on virtual threads. */
     private final class Session extends PeerConnection {
-        private final InetSocketAddress from;
+        private final InetSocketAddress remoteAddress;
         private final PeerConnectionLimiter.Slot slot;
-        private final Queue<Frame> waiting = new ArrayDeque<>();
-        private @Nullable AuthenticatedPeer greeted;
+        private final Queue<Frame> queuedRequests = new ArrayDeque<>();
+        private @Nullable AuthenticatedPeer greetedPeer;
         private boolean authenticated;
-        private int running;
+        private int activeRequests;
 
         Session(Channel client) {
             super(client, identity, limits);
-            from = (InetSocketAddress) client.remoteAddress();
-            slot = limiter.enter(from.getAddress(), expected.test(from.getAddress()), this::evict);
+            remoteAddress = (InetSocketAddress) client.remoteAddress();
+            slot = limiter.enter(
+                    remoteAddress.getAddress(), isPeerAddress.test(remoteAddress.getAddress()), this::evict);
         }
 
         void open() {
             var _ = channel.closeFuture().addListener(_ -> slot.close());
-            start(new Gate());
+            start(new HandshakeThrottle());
         }
 
         private void evict() {
             end(PeerRefusal.TOO_MANY, "");
             NetworkLoop.reset(channel);
-            // Accept nobody for a moment, so that a peer has time to knock before a flood pushes it out.
+            // Pause accepting briefly, so that a real peer can send its hint before a flood evicts it.
             var server = channel.parent().config();
             if (server.isAutoRead()) {
                 server.setAutoRead(false);
@@ -135,12 +143,15 @@ final class PeerServer implements AutoCloseable {
             }
         }
 
-        /** Looks for the knock, and delays TLS until it is this client's turn. */
-        private final class Gate extends AbstractSniHandler<Boolean> {
-            private final Promise<Boolean> turn = channel.eventLoop().newPromise();
-            private final Deadline nextTry = new Deadline(channel, this::tryTurn);
+        /**
+         * Checks the ClientHello for the {@linkplain CertificateAuthority#knock server name hint}, and delays the
+         * handshake until the rate limit permits it.
+         */
+        private final class HandshakeThrottle extends AbstractSniHandler<Boolean> {
+            private final Promise<Boolean> permit = channel.eventLoop().newPromise();
+            private final Deadline retryTimer = new Deadline(channel, this::tryAcquirePermit);
 
-            Gate() {
+            HandshakeThrottle() {
                 super(HANDSHAKE_BYTES, 0);
             }
 
@@ -151,22 +162,22 @@ final class PeerServer implements AutoCloseable {
                         && identity.isKnock(serverName, local.getAddress())) {
                     slot.knock();
                 }
-                tryTurn();
-                return turn;
+                tryAcquirePermit();
+                return permit;
             }
 
-            private void tryTurn() {
+            private void tryAcquirePermit() {
                 if (slot.takeTurn()) {
-                    turn.trySuccess(true);
+                    permit.trySuccess(true);
                 } else {
-                    nextTry.start(limits.handshakeInterval());
+                    retryTimer.start(limits.handshakeInterval());
                 }
             }
 
             @Override
             protected void onLookupComplete(
                     ChannelHandlerContext context, @Nullable String serverName, Future<Boolean> done) {
-                context.pipeline().replace(this, "tls", tls(null));
+                context.pipeline().replace(this, "tls", tls(identity.newServerEngine()));
             }
         }
 
@@ -184,10 +195,10 @@ final class PeerServer implements AutoCloseable {
         private void greet(AuthenticatedPeer peer) {
             try {
                 var _ = send(GREETING, "").addListener(_ -> {
-                    greeted = peer;
+                    greetedPeer = peer;
                     dispatch();
                 });
-                onPeerConnected.accept(from);
+                onPeerConnected.accept(remoteAddress);
             } catch (RefusedException e) {
                 end(e);
             }
@@ -195,30 +206,33 @@ final class PeerServer implements AutoCloseable {
 
         @Override
         void onFrame(Frame request) {
-            waiting.add(request);
+            queuedRequests.add(request);
             dispatch();
         }
 
-        /** A request counts until its answer is sent. So nothing more is read from a client that does not read. */
+        /**
+         * Starts queued requests up to the concurrency limit. A request stays active until its response is written,
+         * which applies backpressure to a client that does not read.
+         */
         private void dispatch() {
-            AuthenticatedPeer peer = greeted;
+            AuthenticatedPeer peer = greetedPeer;
             while (peer != null
                     && channel.isActive()
-                    && running < limits.requestsPerConnection()
-                    && !waiting.isEmpty()) {
-                Frame request = waiting.remove();
-                running++;
-                Thread.startVirtualThread(() -> answer(peer, request));
+                    && activeRequests < limits.requestsPerConnection()
+                    && !queuedRequests.isEmpty()) {
+                Frame request = queuedRequests.remove();
+                activeRequests++;
+                Thread.startVirtualThread(() -> handleRequest(peer, request));
             }
-            channel.config().setAutoRead(waiting.isEmpty());
+            channel.config().setAutoRead(queuedRequests.isEmpty());
         }
 
-        private void answer(AuthenticatedPeer peer, Frame request) {
+        private void handleRequest(AuthenticatedPeer peer, Frame request) {
             Future<?> timer = startRequestTimer();
             try {
-                String answer = handler.answer(peer.name(), request.body());
-                var _ = send(request.number(), answer).addListener(_ -> {
-                    running--;
+                String response = handler.answer(peer.name(), request.body());
+                var _ = send(request.number(), response).addListener(_ -> {
+                    activeRequests--;
                     dispatch();
                 });
             } catch (RefusedException e) {
@@ -233,9 +247,9 @@ final class PeerServer implements AutoCloseable {
 
         @Override
         void onEnd(RefusedException reason) {
-            // A peer may leave whenever it likes.
-            if (!closed && !(authenticated && reason.refusal() == PeerRefusal.CUT_OFF)) {
-                log.refused(reason.refusal(), text(from), reason.detail());
+            boolean isNormalClose = authenticated && reason.refusal() == PeerRefusal.CUT_OFF;
+            if (!closed && !isNormalClose) {
+                refusalLog.refused(reason.refusal(), text(remoteAddress), reason.detail());
             }
         }
     }

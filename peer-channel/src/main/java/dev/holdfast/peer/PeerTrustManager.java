@@ -14,8 +14,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trusts a certificate if and only if one of the secrets' authorities signed it. No host names, no dates, no chains: an
- * agent's address proves nothing, and its clock may be wrong.
+ * Trusts a certificate if and only if the {@link CertificateAuthority} of one of the cluster's secrets signed
+ * it. Host names and validity dates are not checked, because an agent's address proves nothing and its clock may
+ * be wrong.
  */
 final class PeerTrustManager extends X509ExtendedTrustManager {
     private static final Pattern SUBJECT = Pattern.compile("CN=([A-Za-z0-9._-]{1,253})");
@@ -27,13 +28,14 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
     }
 
     /**
-     * An authenticated peer.
+     * The identity in a verified certificate.
      *
-     * @param serial of its certificate, new at each start
+     * @param name the agent's name
+     * @param serial the certificate's serial number, which is random and changes when the agent restarts
      */
     record AuthenticatedPeer(String name, BigInteger serial) {}
 
-    /** Distinguishes our refusals from other TLS errors. */
+    /** Carries a {@link PeerRefusal} through the JDK's TLS stack. */
     static final class DistrustException extends CertificateException {
         private static final long serialVersionUID = 1L;
 
@@ -59,7 +61,7 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
         var _ = identify(certificate);
     }
 
-    /** Reads a certificate that the handshake has accepted. */
+    /** Extracts the peer's identity from a certificate whose signature was already verified. */
     static AuthenticatedPeer identify(X509Certificate certificate) throws DistrustException {
         var subject = SUBJECT.matcher(certificate.getSubjectX500Principal().getName());
         if (!subject.matches()) {

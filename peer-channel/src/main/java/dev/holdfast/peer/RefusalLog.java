@@ -7,32 +7,39 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts every refusal, and logs each kind once a minute at most, so that a client can't fill the disk. */
+/**
+ * Counts and logs refused connections. Each reason is logged at most once a minute, so that a hostile client
+ * cannot fill the disk.
+ */
 public final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
     private static final long LOG_INTERVAL_NANOS = 60_000_000_000L;
 
     private final PeerCounters counters;
-    private final Map<PeerRefusal, Long> lastNanos = new EnumMap<>(PeerRefusal.class);
+    private final Map<PeerRefusal, Long> lastLoggedNanos = new EnumMap<>(PeerRefusal.class);
 
     RefusalLog(PeerCounters counters) {
         this.counters = counters;
     }
 
-    /** @param who an address, or an address and a name */
-    void refused(PeerRefusal refusal, String who, String detail) {
+    /**
+     * Counts a refusal, and logs it unless the same reason was logged recently.
+     *
+     * @param peer the other side's address, and its name if known
+     */
+    void refused(PeerRefusal refusal, String peer, String detail) {
         counters.count(refusal);
-        synchronized (lastNanos) {
+        synchronized (lastLoggedNanos) {
             long now = System.nanoTime();
-            Long last = lastNanos.get(refusal);
+            Long last = lastLoggedNanos.get(refusal);
             if (last != null && now - last < LOG_INTERVAL_NANOS) {
                 return;
             }
-            lastNanos.put(refusal, now);
+            lastLoggedNanos.put(refusal, now);
         }
         LOG.warn(
                 "Peers: refused {}: {}{} [{}]",
-                who,
+                peer,
                 refusal.text(),
                 detail.isEmpty() ? "" : ": " + detail,
                 refusal.label());
@@ -53,9 +60,9 @@ public final class RefusalLog {
         }
 
         public Map<PeerRefusal, Long> all() {
-            Map<PeerRefusal, Long> all = new EnumMap<>(PeerRefusal.class);
-            counts.forEach((refusal, counter) -> all.put(refusal, counter.sum()));
-            return all;
+            Map<PeerRefusal, Long> snapshot = new EnumMap<>(PeerRefusal.class);
+            counts.forEach((refusal, counter) -> snapshot.put(refusal, counter.sum()));
+            return snapshot;
         }
     }
 }

@@ -7,7 +7,10 @@ import java.io.IOException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** A connection is refused for a named reason. Has no stack trace, because a flood makes many. */
+/**
+ * Signals that a peer connection failed for a {@link PeerRefusal} reason. It has no stack trace, because a
+ * connection flood creates many instances.
+ */
 final class RefusedException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -18,7 +21,10 @@ final class RefusedException extends Exception {
         this.refusal = refusal;
     }
 
-    /** Names a failure. Keeps only the system's own words: the messages of TLS and of decoders may quote a stranger. */
+    /**
+     * Classifies a pipeline failure. Only the messages of plain I/O errors are kept, because the messages of TLS and
+     * decoder errors may quote untrusted input.
+     */
     static RefusedException of(Throwable failure) {
         if (failure instanceof IOException && !(failure instanceof SSLException)) {
             return new RefusedException(PeerRefusal.CUT_OFF, NetworkLoop.reason(failure));
@@ -29,14 +35,17 @@ final class RefusedException extends Exception {
     private static PeerRefusal classify(@Nullable Throwable failure) {
         return switch (failure) {
             case null -> PeerRefusal.HANDSHAKE_FAILED;
-            case PeerTrustManager.DistrustException distrust -> distrust.refusal();
+            case PeerTrustManager.DistrustException untrusted -> untrusted.refusal();
             case NotSslRecordException _ -> PeerRefusal.NOT_TLS;
             case TooLongFrameException _ -> PeerRefusal.TOO_LARGE;
-            // Alerts such as bad_certificate or certificate_unknown: ours was rejected, or none was sent.
-            case SSLException e
-            when e.getCause() == null && NetworkLoop.reason(e).contains("ertificate") -> PeerRefusal.WRONG_TOKEN;
+            case SSLException e when isCertificateAlert(e) -> PeerRefusal.WRONG_TOKEN;
             default -> classify(failure.getCause());
         };
+    }
+
+    /** Detects TLS alerts such as bad_certificate, which the JDK exposes only as text with varying capitalization. */
+    private static boolean isCertificateAlert(SSLException e) {
+        return e.getCause() == null && NetworkLoop.reason(e).contains("ertificate");
     }
 
     PeerRefusal refusal() {

@@ -1,5 +1,6 @@
 package dev.holdfast.peer;
 
+import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -25,16 +26,22 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
-import org.jspecify.annotations.Nullable;
 
-/** This agent's TLS setup: a key and a certificate created at start, and the trusted authorities. */
+/**
+ * An agent's TLS configuration. It generates a key pair, has the {@link CertificateAuthority} of the cluster's
+ * secret sign a certificate for it, and trusts only certificates that were signed the same way. Nothing is
+ * stored on disk.
+ */
 final class TlsIdentity {
 
     private static final String ISSUER = "CN=holdfast";
     private static final String ALIAS = "agent";
     private static final int SERIAL_BITS = 127;
 
-    /** Longer than a session ticket may live (RFC 8446, 4.6.1), so none are issued: each connection proves the secret. */
+    /**
+     * A session timeout above the 7 days that RFC 8446, section 4.6.1, allows for tickets. The JDK then issues no
+     * tickets, so sessions are never resumed and each connection is authenticated in full.
+     */
     private static final int NO_TICKETS_SECONDS = 8 * 24 * 3600;
 
     private final String name;
@@ -42,7 +49,11 @@ final class TlsIdentity {
     private final List<ClusterSecret> secrets;
     private final SSLContext context;
 
-    /** @param secrets the first signs; all are accepted */
+    /**
+     * Creates a new key and certificate.
+     *
+     * @param secrets the first secret signs the certificate; peers may use any of them
+     */
     TlsIdentity(String name, List<ClusterSecret> secrets) throws GeneralSecurityException {
         this.name = name;
         this.secrets = List.copyOf(secrets);
@@ -52,17 +63,21 @@ final class TlsIdentity {
         }
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(CertificateAuthority.parameters());
-        KeyPair own = generator.generateKeyPair();
+        KeyPair keyPair = generator.generateKeyPair();
         PeerTrustManager trust = new PeerTrustManager(
                 authorities.stream().map(KeyPair::getPublic).toList());
-        X509Certificate certificate = certificate(own, authorities.getFirst().getPrivate());
+        X509Certificate certificate =
+                issueCertificate(keyPair, authorities.getFirst().getPrivate());
         this.context = SSLContext.getInstance("TLSv1.3");
-        context.init(new KeyManager[] {new OneKey(own.getPrivate(), certificate)}, new TrustManager[] {trust}, null);
+        context.init(
+                new KeyManager[] {new SingleKeyManager(keyPair.getPrivate(), certificate)},
+                new TrustManager[] {trust},
+                null);
         context.getServerSessionContext().setSessionTimeout(NO_TICKETS_SECONDS);
     }
 
-    /** Never expires, because clocks may be wrong. Each process creates a new one. */
-    private X509Certificate certificate(KeyPair own, PrivateKey authority) throws GeneralSecurityException {
+    /** Issues this agent's certificate. It never expires, because the hosts' clocks may be wrong. */
+    private X509Certificate issueCertificate(KeyPair keyPair, PrivateKey authority) throws GeneralSecurityException {
         try {
             var holder = new JcaX509v3CertificateBuilder(
                             new X500Name(ISSUER),
@@ -70,12 +85,13 @@ final class TlsIdentity {
                             Date.from(Instant.EPOCH),
                             Date.from(Instant.parse("9999-12-31T23:59:59Z")),
                             new X500Name("CN=" + name),
-                            own.getPublic())
+                            keyPair.getPublic())
                     .build(new JcaContentSignerBuilder("SHA256withECDSA").build(authority));
             return (X509Certificate) CertificateFactory.getInstance("X.509")
-                    .generateCertificate(new java.io.ByteArrayInputStream(holder.getEncoded()));
+                    .generateCertificate(new ByteArrayInputStream(holder.getEncoded()));
         } catch (Exception e) {
-            // If this named an exception of Bouncy Castle, each command would verify its signed jar at the start.
+            // Catching a Bouncy Castle exception by name would load it with this class, and verifying its signed jar
+            // would slow down the start of every command.
             throw new GeneralSecurityException("cannot create a certificate", e);
         }
     }
@@ -84,21 +100,29 @@ final class TlsIdentity {
         return name;
     }
 
-    /** @param server the address to connect to; null to be the server */
-    SSLEngine engine(@Nullable InetAddress server) {
-        SSLEngine engine = context.createSSLEngine();
-        engine.setUseClientMode(server != null);
+    /** Creates the TLS engine for an outgoing connection, which sends the server name hint. */
+    SSLEngine newClientEngine(InetAddress server) {
+        SSLEngine engine = newEngine(/* clientMode= */ true);
         SSLParameters parameters = engine.getSSLParameters();
-        parameters.setProtocols(new String[] {"TLSv1.3"});
-        parameters.setNeedClientAuth(true);
-        if (server != null) {
-            parameters.setServerNames(List.of(new SNIHostName(CertificateAuthority.knock(secrets.getFirst(), server))));
-        }
+        parameters.setServerNames(List.of(new SNIHostName(CertificateAuthority.knock(secrets.getFirst(), server))));
         engine.setSSLParameters(parameters);
         return engine;
     }
 
-    /** {@return whether a server name is the {@linkplain CertificateAuthority#knock knock} of one of our secrets} */
+    /** Creates the TLS engine for an incoming connection, which requires a client certificate. */
+    SSLEngine newServerEngine() {
+        return newEngine(/* clientMode= */ false);
+    }
+
+    private SSLEngine newEngine(boolean clientMode) {
+        SSLEngine engine = context.createSSLEngine();
+        engine.setUseClientMode(clientMode);
+        engine.setEnabledProtocols(new String[] {"TLSv1.3"});
+        engine.setNeedClientAuth(true);
+        return engine;
+    }
+
+    /** Returns whether a server name is the {@linkplain CertificateAuthority#knock hint} for an accepted secret. */
     boolean isKnock(String serverName, InetAddress localAddress) {
         return secrets.stream().anyMatch(secret -> serverName.equals(CertificateAuthority.knock(secret, localAddress)));
     }
@@ -107,17 +131,17 @@ final class TlsIdentity {
         return context;
     }
 
-    /** {@return whether the certificate belongs to this process} */
+    /** Returns whether the peer presented this identity's own certificate. */
     boolean isSelf(PeerTrustManager.AuthenticatedPeer peer) {
         return peer.serial().equals(serial);
     }
 
-    /** Always offers the same key. */
-    private static final class OneKey extends X509ExtendedKeyManager {
+    /** A key manager that always offers the same key and certificate. */
+    private static final class SingleKeyManager extends X509ExtendedKeyManager {
         private final PrivateKey key;
         private final X509Certificate certificate;
 
-        OneKey(PrivateKey key, X509Certificate certificate) {
+        SingleKeyManager(PrivateKey key, X509Certificate certificate) {
             this.key = key;
             this.certificate = certificate;
         }

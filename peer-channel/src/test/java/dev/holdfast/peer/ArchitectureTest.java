@@ -7,13 +7,14 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
+/** Checks that the peer channel stays independent of the other modules and of Bouncy Castle's JCA providers. */
 class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages("dev.holdfast.peer");
 
     @Test
-    void theChannelKnowsNothingOfWhatIsSaid() {
+    void doesNotDependOnOtherModulesOrJackson() {
         noClasses()
                 .should()
                 .dependOnClassesThat()
@@ -23,7 +24,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void noProviderIsRegistered() {
+    void doesNotUseBouncyCastleProviders() {
         noClasses()
                 .should()
                 .dependOnClassesThat()

@@ -33,41 +33,47 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whoever means harm, or is something else: refused, counted, and the two agents that mean well go on all the while. */
+/**
+ * Tests that a channel refuses and counts hostile or foreign connections. Before each test, agent "a" connects
+ * to agent "b". The test then attacks, usually "b", and afterwards "a" must still get responses.
+ */
 @Timeout(120)
 class HostilePeersTest {
-    private final Rig rig = new Rig();
+    /** The first byte of a TLS handshake record. Two bytes of version and two of length follow. */
+    private static final byte TLS_HANDSHAKE = 0x16;
+
+    private final Rig fixture = new Rig();
     private Rig.Agent a;
     private Rig.Agent b;
 
     @BeforeEach
     void connect() {
-        a = rig.agent("a", Rig.OLD);
-        b = rig.agent("b", Rig.OLD);
+        a = fixture.agent("a", Rig.OLD);
+        b = fixture.agent("b", Rig.OLD);
         a.connect(b);
         Rig.awaitConnected(a, "b");
     }
 
     @AfterEach
-    void theyGoOn() throws Exception {
+    void verifyLegitimatePeerStillWorks() throws Exception {
         Rig.await(
                 "b's answer",
                 () -> a.ask("b", "still there?").equals(new ChannelResponse.Answer("a asked b: still there?")));
         Rig.await("only a to be left", () -> b.channel().connections() == 1);
-        rig.close();
+        fixture.close();
     }
 
-    private Socket plain() throws IOException {
+    private Socket connectPlain() throws IOException {
         Socket socket = new Socket();
-        rig.closeLater(socket);
+        fixture.closeLater(socket);
         socket.connect(b.address());
         return socket;
     }
 
-    /** A connection by one who has the secret. */
-    private SSLSocket proven() throws IOException {
+    /** Opens a TLS connection to "b" with the correct secret. */
+    private SSLSocket connectAuthenticated() throws IOException {
         SSLSocket socket = new Raw(Rig.OLD).connect(b.address());
-        rig.closeLater(socket);
+        fixture.closeLater(socket);
         return socket;
     }
 
@@ -75,10 +81,10 @@ class HostilePeersTest {
         try {
             socket.setSoTimeout((int) Rig.SOON.toMillis());
             while (socket.getInputStream().read() >= 0) {
-                // What it says on leaving.
+                // Discard remaining output, such as a TLS alert.
             }
             return true;
-        } catch (java.net.SocketTimeoutException e) {
+        } catch (SocketTimeoutException e) {
             return false;
         } catch (IOException e) {
             return true;
@@ -87,23 +93,23 @@ class HostilePeersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"GET / HTTP/1.1\r\nHost: b\r\n\r\n", "SSH-2.0-x\r\n", "\0\0\0\0\0\0"})
-    void plainTextIsCalledSo(String text) throws Exception {
-        Socket socket = plain();
+    void refusesPlainTextAsNotTls(String text) throws Exception {
+        Socket socket = connectPlain();
         socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
         assertThat(isClosed(socket)).isTrue();
         Rig.awaitRefusal(b, PeerRefusal.NOT_TLS);
     }
 
     @Test
-    void garbageInAnyShapeEndsWithItsConnection() throws Exception {
+    void closesConnectionsThatSendRandomHandshakeBytes() throws Exception {
         Random random = new Random(7);
         for (int i = 0; i < 40; i++) {
             byte[] bytes = new byte[3 + random.nextInt(400)];
             random.nextBytes(bytes);
-            bytes[0] = 0x16;
+            bytes[0] = TLS_HANDSHAKE;
             bytes[1] = 3;
-            // One after the other, for there are few places for strangers from one address.
-            try (Socket socket = plain()) {
+            // Connect sequentially, to stay below the limit for unauthenticated connections.
+            try (Socket socket = connectPlain()) {
                 socket.getOutputStream().write(bytes);
                 socket.shutdownOutput();
                 assertThat(isClosed(socket)).isTrue();
@@ -114,27 +120,26 @@ class HostilePeersTest {
     }
 
     @Test
-    void aHandshakeHasALimitedSize() throws Exception {
-        Socket socket = plain();
-        socket.getOutputStream().write(new byte[] {0x16, 3, 3, 0x40, 0});
+    void refusesOversizedHandshake() throws Exception {
+        Socket socket = connectPlain();
+        socket.getOutputStream().write(new byte[] {TLS_HANDSHAKE, 3, 3, 0x40, 0});
         socket.getOutputStream().write(new byte[PeerConnection.HANDSHAKE_BYTES]);
         assertThat(isClosed(socket)).isTrue();
         Rig.awaitRefusal(b, PeerRefusal.TOO_LARGE);
     }
 
-    /** What another agent sent, said once more: keys are new for each connection, so it means nothing. */
     @Test
-    void aRecordedConnectionCantBeReplayed() throws Exception {
-        Relay relay = new Relay(b.address());
-        rig.closeLater(relay);
-        Rig.Agent c = rig.agent("c", Rig.OLD);
-        c.channel().connect(List.of(relay.address()));
+    void refusesReplayOfRecordedConnection() throws Exception {
+        Relay proxy = new Relay(b.address());
+        fixture.closeLater(proxy);
+        Rig.Agent c = fixture.agent("c", Rig.OLD);
+        c.channel().connect(List.of(proxy.address()));
         Rig.awaitConnected(c, "b");
         assertThat(c.ask("b", "force!")).isInstanceOf(ChannelResponse.Answer.class);
-        byte[] recorded = relay.recorded();
+        byte[] recorded = proxy.recorded();
         c.channel().close();
 
-        Socket socket = plain();
+        Socket socket = connectPlain();
         socket.getOutputStream().write(recorded);
         assertThat(isClosed(socket)).isTrue();
         Rig.awaitRefusal(b, PeerRefusal.HANDSHAKE_FAILED);
@@ -142,15 +147,15 @@ class HostilePeersTest {
 
     @ParameterizedTest
     @CsvSource({"TLSv1.3, WRONG_TOKEN", "TLSv1.2, HANDSHAKE_FAILED"})
-    void whoeverHasNoCertificateOrAnOldTlsIsRefused(String protocol, PeerRefusal refusal) throws Exception {
+    void refusesClientWithoutCertificateOrWithOldTls(String protocol, PeerRefusal refusal) throws Exception {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, new TrustManager[] {new TrustsAnybody()}, null);
+        context.init(null, new TrustManager[] {new TrustAllManager()}, null);
         try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket()) {
             socket.connect(b.address());
             socket.setEnabledProtocols(new String[] {protocol});
             assertThatThrownBy(() -> {
                         socket.startHandshake();
-                        // In TLS 1.3 the client hears only afterwards what the server thinks of it.
+                        // In TLS 1.3, the client learns of a rejection only when it reads.
                         if (socket.getInputStream().read() < 0) {
                             throw new EOFException();
                         }
@@ -160,7 +165,7 @@ class HostilePeersTest {
         Rig.awaitRefusal(b, refusal);
     }
 
-    private static final class TrustsAnybody extends X509ExtendedTrustManager {
+    private static final class TrustAllManager extends X509ExtendedTrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}
 
@@ -186,10 +191,10 @@ class HostilePeersTest {
     }
 
     @Test
-    void aFrameThatAnnouncesTooMuchIsRefusedBeforeMemoryIsTaken() throws Exception {
+    void refusesOversizedFrameFromItsLengthPrefix() throws Exception {
         for (int length : new int[] {Integer.MAX_VALUE, -1, Rig.LIMITS.frameBytes() + 5}) {
             long before = b.refused(PeerRefusal.TOO_LARGE);
-            SSLSocket socket = proven();
+            SSLSocket socket = connectAuthenticated();
             new DataOutputStream(socket.getOutputStream()).writeInt(length);
             assertThat(isClosed(socket)).isTrue();
             Rig.await("the refusal of " + length, () -> b.refused(PeerRefusal.TOO_LARGE) > before);
@@ -197,36 +202,37 @@ class HostilePeersTest {
     }
 
     @Test
-    void aFrameTooShortOrNoTextIsMalformed() throws Exception {
-        byte[][] frames = {{0, 0, 0, 3, 1, 1, 1}, {0, 0, 0, 5, 0, 0, 0, 1, (byte) 0xFF}};
-        for (byte[] frame : frames) {
+    void refusesShortOrNonUtf8Frames() throws Exception {
+        byte[] shorterThanId = {0, 0, 0, 3, 1, 1, 1};
+        byte[] invalidUtf8 = {0, 0, 0, 5, 0, 0, 0, 1, (byte) 0xFF};
+        for (byte[] frame : List.of(shorterThanId, invalidUtf8)) {
             long before = b.refused(PeerRefusal.MALFORMED);
-            SSLSocket socket = proven();
+            SSLSocket socket = connectAuthenticated();
             socket.getOutputStream().write(frame);
             assertThat(isClosed(socket)).isTrue();
             Rig.await("the refusal", () -> b.refused(PeerRefusal.MALFORMED) > before);
         }
     }
 
-    /** A byte now and then keeps a read time-out from ever striking; the deadline counts from the beginning. */
+    /** A slowloris attack defeats a read timeout, so the deadline must cover the whole handshake. */
     @Test
-    void whoeverShakesHandsAByteAtATimeIsTooSlow() throws Exception {
-        Socket socket = plain();
-        drip(socket, new byte[] {0x16, 3, 1, 2, 0});
+    void timesOutHandshakeSentByteByByte() throws Exception {
+        Socket socket = connectPlain();
+        sendSlowly(socket, new byte[] {TLS_HANDSHAKE, 3, 1, 2, 0});
         Rig.awaitRefusal(b, PeerRefusal.TOO_SLOW);
         assertThat(isClosed(socket)).isTrue();
     }
 
     @Test
-    void whoeverSendsARequestAByteAtATimeIsTooSlow() throws Exception {
-        SSLSocket socket = proven();
-        drip(socket, new byte[] {0, 0, 0x7F, 0});
+    void timesOutRequestSentByteByByte() throws Exception {
+        SSLSocket socket = connectAuthenticated();
+        sendSlowly(socket, new byte[] {0, 0, 0x7F, 0});
         Rig.awaitRefusal(b, PeerRefusal.TOO_SLOW);
         assertThat(isClosed(socket)).isTrue();
     }
 
     /** Sends the bytes and then zeros, one every 20 ms, until the connection ends. */
-    private static void drip(Socket socket, byte[] first) {
+    private static void sendSlowly(Socket socket, byte[] first) {
         Thread.startVirtualThread(() -> {
             try {
                 OutputStream out = socket.getOutputStream();
@@ -236,23 +242,23 @@ class HostilePeersTest {
                     Thread.sleep(20);
                 }
             } catch (IOException | InterruptedException e) {
-                // It was ended, as it should be.
+                // The server has closed the connection, as expected.
             }
         });
     }
 
     @Test
-    void aConnectionThatSaysNothingIsClosed() throws Exception {
-        Socket socket = plain();
+    void closesConnectionThatSendsNothing() throws Exception {
+        Socket socket = connectPlain();
         assertThat(isClosed(socket)).isTrue();
         Rig.awaitRefusal(b, PeerRefusal.TOO_SLOW);
     }
 
     @Test
-    void whoeverNeverReadsAnswersHoldsUpOnlyItself() throws Exception {
-        Rig.Agent chatty = rig.agent("chatty", Rig.LIMITS, (from, request) -> "x".repeat(60_000), Rig.OLD);
+    void disconnectsClientThatNeverReadsResponses() throws Exception {
+        Rig.Agent chatty = fixture.agent("chatty", Rig.LIMITS, (from, request) -> "x".repeat(60_000), Rig.OLD);
         SSLSocket socket = new Raw(Rig.OLD).connect(chatty.address());
-        rig.closeLater(socket);
+        fixture.closeLater(socket);
         Thread.startVirtualThread(() -> {
             try {
                 DataOutputStream out = new DataOutputStream(socket.getOutputStream());
@@ -264,61 +270,63 @@ class HostilePeersTest {
                 // Closed by the other side.
             }
         });
-        Rig.await("it to be cut off", () -> chatty.channel().connections() == 0);
+        Rig.await("the client to be disconnected", () -> chatty.channel().connections() == 0);
         a.connect(b, chatty);
         Rig.awaitConnected(a, "chatty");
         assertThat(a.ask("chatty", "x")).isInstanceOf(ChannelResponse.Answer.class);
     }
 
-    /** Nobody takes the places of those who are connected, and the places for strangers are few. */
     @Test
-    void thousandsOfConnectionsAreBounded() throws Exception {
-        List<Socket> open = new ArrayList<>();
-        int most = 0;
+    void boundsConnectionFloodAndKeepsServingPeer() throws Exception {
+        List<Socket> sockets = new ArrayList<>();
+        int peakConnections = 0;
         for (int i = 0; i < 2000; i++) {
-            Rig.await("a place in the backlog", () -> connects(open));
-            most = Math.max(most, b.channel().connections());
+            Rig.await("a place in the backlog", () -> tryConnect(sockets));
+            peakConnections = Math.max(peakConnections, b.channel().connections());
             if (i % 500 == 0) {
                 Rig.await("b's answer", () -> a.ask("b", "x") instanceof ChannelResponse.Answer);
             }
         }
-        for (Socket socket : open) {
+        for (Socket socket : sockets) {
             socket.close();
         }
-        assertThat(most).isLessThanOrEqualTo(1 + Rig.LIMITS.handshakes());
+        assertThat(peakConnections).isLessThanOrEqualTo(1 + Rig.LIMITS.handshakes());
         assertThat(b.refused(PeerRefusal.TOO_MANY)).isPositive();
     }
 
-    /** A full backlog drops the SYN, and the kernel would repeat it only after a second. */
-    private boolean connects(List<Socket> open) {
+    /**
+     * Tries to connect with a short timeout. A full backlog drops the SYN, and the kernel would retry only after a
+     * second.
+     */
+    private boolean tryConnect(List<Socket> sockets) {
         Socket socket = new Socket();
-        open.add(socket);
+        sockets.add(socket);
         try {
             socket.connect(b.address(), 50);
         } catch (SocketTimeoutException e) {
             return false;
         } catch (IOException e) {
-            // Turned away while it was still coming.
+            // The server evicted the connection before connect() returned.
         }
         return true;
     }
 
-    /** Any user of a's host can do that, while its agent is not there. */
+    /** Any unprivileged user on a peer's host can open connections from that peer's address. */
     @Test
-    void whoeverTakesAllPlacesOfAnAddressDoesNotKeepItsAgentOut() throws Exception {
-        AtomicBoolean over = new AtomicBoolean();
-        rig.closeLater(() -> over.set(true));
+    void admitsPeerDuringFloodFromItsOwnAddress() throws Exception {
+        AtomicBoolean finished = new AtomicBoolean();
+        fixture.closeLater(() -> finished.set(true));
         b.connect(a);
         Rig.awaitConnected(b, "a");
         for (int i = 0; i < 3 * Rig.LIMITS.connectionsPerAddress(); i++) {
             Thread.startVirtualThread(() -> {
-                while (!over.get()) {
+                while (!finished.get()) {
                     try (Socket socket = new Socket()) {
                         socket.connect(b.address(), 1000);
                         var _ = socket.getInputStream().read();
                         Thread.sleep(50);
                     } catch (IOException e) {
-                        // Turned away, and here again.
+                        // The connection was evicted; reconnect.
                     } catch (InterruptedException e) {
                         return;
                     }
@@ -326,34 +334,34 @@ class HostilePeersTest {
             });
         }
         Rig.awaitRefusal(b, PeerRefusal.TOO_MANY);
-        Rig.Agent c = rig.agent("c", Rig.OLD);
+        Rig.Agent c = fixture.agent("c", Rig.OLD);
         c.connect(b);
         Rig.awaitConnected(c, "b");
         c.channel().close();
-        over.set(true);
+        finished.set(true);
     }
 
-    /** A thing that answers, but is no agent. */
     @Test
-    void whateverElseListensAtAPeersAddressIsRefused() throws Exception {
-        try (ServerSocket other = new ServerSocket(0)) {
+    void refusesNonTlsServerWithoutQuotingIt() throws Exception {
+        try (ServerSocket mailServer = new ServerSocket(0)) {
             Thread.startVirtualThread(() -> {
                 try {
                     while (true) {
-                        Socket socket = other.accept();
-                        rig.closeLater(socket);
+                        Socket socket = mailServer.accept();
+                        fixture.closeLater(socket);
                         socket.getOutputStream().write("220 mail ready\r\n".getBytes(StandardCharsets.US_ASCII));
                     }
                 } catch (IOException e) {
                     // The test is over.
                 }
             });
-            Rig.Agent c = rig.agent("c", Rig.OLD);
+            Rig.Agent c = fixture.agent("c", Rig.OLD);
             c.channel()
-                    .connect(List.of(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), other.getLocalPort())));
+                    .connect(List.of(
+                            new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), mailServer.getLocalPort())));
             Rig.awaitRefusal(c, PeerRefusal.NOT_TLS);
             assertThat(c.channel().peers())
-                    .as("a stranger's words")
+                    .as("text from the foreign server")
                     .allMatch(peer -> peer.detail().isEmpty());
             assertThat(c.channel().peers()).noneMatch(PeerState::connected);
             c.channel().close();

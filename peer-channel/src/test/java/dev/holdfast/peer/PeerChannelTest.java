@@ -13,27 +13,32 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Agents that mean well: who finds whom, with which secrets, and what is noticed when one goes. */
+/**
+ * Tests well-behaved channels on the loopback interface: authentication, secret rotation, reconnects and limits.
+ * {@link HostilePeersTest} covers attacks.
+ */
 class PeerChannelTest {
-    private final Rig rig = new Rig();
+    private final Rig fixture = new Rig();
 
     @AfterEach
     void close() throws Exception {
-        rig.close();
+        fixture.close();
     }
 
     @Test
-    void twoAgentsWithTheSameSecretAskEachOther() {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        Rig.Agent b = rig.agent("b", Rig.OLD);
+    void exchangesRequestsWithSameSecret() {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        Rig.Agent b = fixture.agent("b", Rig.OLD);
         a.connect(b);
         b.connect(a);
         Rig.awaitConnected(a, "b");
@@ -45,9 +50,9 @@ class PeerChannelTest {
     }
 
     @Test
-    void anotherSecretIsRefusedOnBothSidesWithThatReason() {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        Rig.Agent b = rig.agent("b", Rig.NEW);
+    void refusesDifferentSecretOnBothSides() {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        Rig.Agent b = fixture.agent("b", Rig.NEW);
         a.connect(b);
 
         Rig.awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
@@ -60,25 +65,25 @@ class PeerChannelTest {
         assertThat(a.ask("b", "state?"))
                 .isInstanceOfSatisfying(
                         ChannelResponse.None.class,
-                        none -> assertThat(none.reason()).isEqualTo(PeerRefusal.UNREACHABLE));
+                        failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.UNREACHABLE));
     }
 
-    /** One accepts the other's, and is not accepted by it: the greeting never comes. */
+    /** Agent "a" trusts "b", but signs its own certificate with a secret that "b" does not know. */
     @Test
-    void whoeverIsNotAcceptedThereIsToldSo() {
-        Rig.Agent a = rig.agent("a", Rig.NEW, Rig.OLD);
-        Rig.Agent b = rig.agent("b", Rig.OLD);
+    void reportsWrongTokenWhenOnlyServerRejects() {
+        Rig.Agent a = fixture.agent("a", Rig.NEW, Rig.OLD);
+        Rig.Agent b = fixture.agent("b", Rig.OLD);
         a.connect(b);
         Rig.awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
         Rig.awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
     }
 
-    /** In each of the three rounds, half way through it: hosts of this round and of the one before hear each other. */
+    /** A rotation has three steps. During each step, hosts that have taken it must connect to hosts that have not. */
     @ParameterizedTest
-    @CsvSource({"old, old+new", "old+new, new+old", "new+old, new"})
-    void aSecretIsChangedWithoutAGap(String before, String after) {
-        Rig.Agent a = rig.agent("a", secrets(before));
-        Rig.Agent b = rig.agent("b", secrets(after));
+    @MethodSource("rotationSteps")
+    void connectsDuringEachStepOfSecretRotation(List<ClusterSecret> before, List<ClusterSecret> after) {
+        Rig.Agent a = fixture.agent("a", before.toArray(ClusterSecret[]::new));
+        Rig.Agent b = fixture.agent("b", after.toArray(ClusterSecret[]::new));
         a.connect(b);
         b.connect(a);
         Rig.awaitConnected(a, "b");
@@ -87,15 +92,19 @@ class PeerChannelTest {
         assertThat(b.refused(PeerRefusal.WRONG_TOKEN)).isZero();
     }
 
-    private static ClusterSecret[] secrets(String names) {
-        return java.util.Arrays.stream(names.split("\\+", -1))
-                .map(name -> name.equals("old") ? Rig.OLD : Rig.NEW)
-                .toArray(ClusterSecret[]::new);
+    static Stream<Arguments> rotationSteps() {
+        ClusterSecret oldSecret = Rig.OLD;
+        ClusterSecret newSecret = Rig.NEW;
+        return Stream.of(
+                Arguments.argumentSet("accept the new secret", List.of(oldSecret), List.of(oldSecret, newSecret)),
+                Arguments.argumentSet(
+                        "sign with the new secret", List.of(oldSecret, newSecret), List.of(newSecret, oldSecret)),
+                Arguments.argumentSet("drop the old secret", List.of(newSecret, oldSecret), List.of(newSecret)));
     }
 
     @Test
-    void eachConnectionProvesTheSecretAnew() {
-        Rig.Agent b = rig.agent("b", Rig.OLD);
+    void neverResumesTlsSessions() {
+        Rig.Agent b = fixture.agent("b", Rig.OLD);
         Raw client = new Raw(Rig.OLD);
         for (int i = 0; i < 3; i++) {
             assertThat(client.resumes(b.address())).isFalse();
@@ -103,27 +112,27 @@ class PeerChannelTest {
     }
 
     @Test
-    void anAgentThatReachesItselfSaysSo() {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
+    void refusesConnectionToItself() {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
         a.connect(a);
         Rig.awaitRefusal(a, PeerRefusal.SELF);
         assertThat(a.channel().peers()).noneMatch(PeerState::connected);
     }
 
     @Test
-    void anotherAgentWithOurNameIsRefused() {
-        Rig.Agent a = rig.agent("same", Rig.OLD);
-        Rig.Agent b = rig.agent("same", Rig.OLD);
+    void refusesPeerWithOwnName() {
+        Rig.Agent a = fixture.agent("same", Rig.OLD);
+        Rig.Agent b = fixture.agent("same", Rig.OLD);
         a.connect(b);
         Rig.awaitRefusal(a, PeerRefusal.NAME_TAKEN);
         assertThat(a.channel().peers()).noneMatch(PeerState::connected);
     }
 
     @Test
-    void ofTwoAgentsWithOneNameOnlyOneIsAsked() {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        Rig.Agent b1 = rig.agent("b", Rig.OLD);
-        Rig.Agent b2 = rig.agent("b", Rig.OLD);
+    void connectsToOnlyOneOfTwoPeersWithSameName() {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        Rig.Agent b1 = fixture.agent("b", Rig.OLD);
+        Rig.Agent b2 = fixture.agent("b", Rig.OLD);
         a.connect(b1, b2);
         Rig.awaitRefusal(a, PeerRefusal.NAME_TAKEN);
         Rig.awaitConnected(a, "b");
@@ -131,12 +140,12 @@ class PeerChannelTest {
     }
 
     @Test
-    void twoAddressesOfOneAgentAreOneConnection() throws Exception {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        Rig.Agent b = rig.agent("b", Rig.OLD);
-        Relay relay = new Relay(b.address());
-        rig.closeLater(relay);
-        a.channel().connect(List.of(b.address(), relay.address()));
+    void keepsOneConnectionToPeerWithTwoAddresses() throws Exception {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        Rig.Agent b = fixture.agent("b", Rig.OLD);
+        Relay proxy = new Relay(b.address());
+        fixture.closeLater(proxy);
+        a.channel().connect(List.of(b.address(), proxy.address()));
         Rig.await(
                 "both addresses to count as connected",
                 () -> a.channel().peers().stream().filter(PeerState::connected).count() == 2);
@@ -146,9 +155,9 @@ class PeerChannelTest {
     }
 
     @Test
-    void aPeerThatStopsIsNoticedAndOneThatComesBackIsFound() {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        Rig.Agent b = rig.agent("b", Rig.OLD);
+    void reconnectsAfterPeerRestarts() {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        Rig.Agent b = fixture.agent("b", Rig.OLD);
         a.connect(b);
         Rig.awaitConnected(a, "b");
         int port = b.channel().port();
@@ -156,21 +165,21 @@ class PeerChannelTest {
         Rig.await("b's end", () -> a.channel().peers().stream().noneMatch(PeerState::connected));
         assertThat(a.ask("b", "x")).isInstanceOf(ChannelResponse.None.class);
 
-        rig.agent("b", port, Rig.LIMITS, (from, request) -> "again", Rig.OLD);
+        fixture.agent("b", port, Rig.LIMITS, (from, request) -> "again", Rig.OLD);
         Rig.awaitConnected(a, "b");
         assertThat(a.ask("b", "x")).isEqualTo(new ChannelResponse.Answer("again"));
     }
 
-    /** No byte, no reset: as a host whose cable was pulled. */
+    /** Simulates a pulled cable: the peer sends neither data nor a TCP reset. */
     @Test
-    void aPeerThatFallsSilentIsGivenUp() throws Exception {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        Rig.Agent b = rig.agent("b", Rig.OLD);
-        Relay relay = new Relay(b.address());
-        rig.closeLater(relay);
-        a.channel().connect(List.of(relay.address()));
+    void disconnectsFromUnresponsivePeer() throws Exception {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        Rig.Agent b = fixture.agent("b", Rig.OLD);
+        Relay proxy = new Relay(b.address());
+        fixture.closeLater(proxy);
+        a.channel().connect(List.of(proxy.address()));
         Rig.awaitConnected(a, "b");
-        relay.freeze();
+        proxy.freeze();
         Rig.await("a to give b up", () -> {
             var _ = a.channel().ask("b", "x", Duration.ofMillis(100));
             return a.channel().peers().stream().noneMatch(PeerState::connected);
@@ -178,25 +187,25 @@ class PeerChannelTest {
     }
 
     @Test
-    void aPeerThatDiesInTheMiddleOfAnAnswerIsNoAnswer() throws Exception {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        Rig.Agent b = rig.agent("b", Rig.LIMITS, (from, request) -> "x".repeat(50_000), Rig.OLD);
-        Relay relay = new Relay(b.address());
-        rig.closeLater(relay);
-        a.channel().connect(List.of(relay.address()));
+    void failsRequestWhenConnectionBreaksMidResponse() throws Exception {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        Rig.Agent b = fixture.agent("b", Rig.LIMITS, (from, request) -> "x".repeat(50_000), Rig.OLD);
+        Relay proxy = new Relay(b.address());
+        fixture.closeLater(proxy);
+        a.channel().connect(List.of(proxy.address()));
         Rig.awaitConnected(a, "b");
-        relay.cutAfter(20_000);
+        proxy.cutAfter(20_000);
         assertThat(a.ask("b", "x"))
                 .isInstanceOfSatisfying(
                         ChannelResponse.None.class,
-                        none -> assertThat(none.reason()).isEqualTo(PeerRefusal.CUT_OFF));
+                        failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.CUT_OFF));
     }
 
     @Test
-    void aSlowAnswerHoldsUpNoOther() throws Exception {
+    void doesNotBlockRequestsBehindSlowOne() throws Exception {
         CountDownLatch release = new CountDownLatch(1);
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        Rig.Agent b = rig.agent(
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        Rig.Agent b = fixture.agent(
                 "b",
                 Rig.LIMITS,
                 (from, request) -> {
@@ -215,25 +224,25 @@ class PeerChannelTest {
         assertThat(a.channel().ask("b", "slow", Duration.ofMillis(800)))
                 .isInstanceOfSatisfying(
                         ChannelResponse.None.class,
-                        none -> assertThat(none.reason()).isEqualTo(PeerRefusal.TOO_SLOW));
-        // On a machine so busy that the connection was given up, over the next one.
+                        failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.TOO_SLOW));
+        // Retry, because on a busy machine the timeout above may have caused a reconnect.
         Rig.await("the quick answer", () -> a.ask("b", "quick").equals(new ChannelResponse.Answer("quick")));
         release.countDown();
     }
 
     @Test
-    void moreRequestsThanAllowedWaitUnread() {
+    void limitsConcurrentRequestsPerConnection() {
         AtomicInteger running = new AtomicInteger();
-        AtomicInteger most = new AtomicInteger();
+        AtomicInteger peak = new AtomicInteger();
         CountDownLatch release = new CountDownLatch(1);
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        Rig.Agent b = rig.agent(
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        Rig.Agent b = fixture.agent(
                 "b",
                 Rig.LIMITS,
                 (from, request) -> {
-                    most.accumulateAndGet(running.incrementAndGet(), Math::max);
+                    peak.accumulateAndGet(running.incrementAndGet(), Math::max);
                     try {
-                        var _ = release.await(Rig.SOON.toSeconds(), java.util.concurrent.TimeUnit.SECONDS);
+                        var _ = release.await(Rig.SOON.toSeconds(), TimeUnit.SECONDS);
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();
                     }
@@ -243,32 +252,32 @@ class PeerChannelTest {
                 Rig.OLD);
         a.connect(b);
         Rig.awaitConnected(a, "b");
-        List<Thread> askers = java.util.stream.Stream.generate(() -> Thread.startVirtualThread(() -> a.ask("b", "x")))
+        List<Thread> callers = Stream.generate(() -> Thread.startVirtualThread(() -> a.ask("b", "x")))
                 .limit(10)
                 .toList();
-        Rig.await("two at once", () -> most.get() == 2);
+        Rig.await("two at once", () -> peak.get() == 2);
         release.countDown();
-        Rig.await("all answers", () -> askers.stream().noneMatch(Thread::isAlive));
-        assertThat(most).hasValue(Rig.LIMITS.requestsPerConnection());
+        Rig.await("all answers", () -> callers.stream().noneMatch(Thread::isAlive));
+        assertThat(peak).hasValue(Rig.LIMITS.requestsPerConnection());
     }
 
     @Test
-    void whatIsTooLongIsNotSent() {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        Rig.Agent b = rig.agent("b", Rig.OLD);
+    void rejectsOversizedRequestAndKeepsConnection() {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        Rig.Agent b = fixture.agent("b", Rig.OLD);
         a.connect(b);
         Rig.awaitConnected(a, "b");
         assertThat(a.ask("b", "x".repeat(Rig.LIMITS.frameBytes() + 1)))
                 .isInstanceOfSatisfying(
                         ChannelResponse.None.class,
-                        none -> assertThat(none.reason()).isEqualTo(PeerRefusal.TOO_LARGE));
+                        failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.TOO_LARGE));
         assertThat(a.ask("b", "x")).isInstanceOf(ChannelResponse.Answer.class);
     }
 
     @Test
-    void manyOfTheLongestMessagesPassAtOnce() throws Exception {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
-        a.connect(rig.agent("b", Rig.LIMITS, (from, request) -> request, Rig.OLD));
+    void transfersConcurrentMessagesOfMaximumSize() throws Exception {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        a.connect(fixture.agent("b", Rig.LIMITS, (from, request) -> request, Rig.OLD));
         Rig.awaitConnected(a, "b");
         String longest = "é".repeat(Rig.LIMITS.frameBytes() / 2);
         var answers = Stream.generate(
@@ -278,9 +287,9 @@ class PeerChannelTest {
         assertThat(answers).map(CompletableFuture::join).containsOnly(new ChannelResponse.Answer(longest));
     }
 
-    /** A reload opens it again at once. */
+    /** A configuration reload closes the port and binds it again immediately. */
     @Test
-    void aClosedPortIsFree() throws Exception {
+    void releasesPortBeforeCloseReturns() throws Exception {
         SocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.77"), 0);
         for (int i = 0; i < 100; i++) {
             try (Listener listener = new Listener(address, 1, _ -> {})) {
@@ -290,10 +299,10 @@ class PeerChannelTest {
     }
 
     @Test
-    void aPortInUseIsTriedAgain() throws Exception {
-        Rig.Agent a = rig.agent("a", Rig.OLD);
+    void retriesBindWhilePortIsInUse() throws Exception {
+        Rig.Agent a = fixture.agent("a", Rig.OLD);
         int port = a.channel().port();
-        Rig.Agent b = rig.agent("b", port, Rig.LIMITS, (from, request) -> "b", Rig.OLD);
+        Rig.Agent b = fixture.agent("b", port, Rig.LIMITS, (from, request) -> "b", Rig.OLD);
         assertThat(b.channel().fault()).contains("cannot listen at 127.0.0.1:" + port);
         a.channel().close();
         Rig.await("b to listen", () -> b.channel().fault().isEmpty());
@@ -301,7 +310,7 @@ class PeerChannelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "too short", "hex:00", "hex:0", "hex:zz"})
-    void aSecretThatIsNoneIsNotQuoted(String text) {
+    void doesNotQuoteInvalidSecretInError(String text) {
         assertThatThrownBy(() -> ClusterSecret.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasNoCause()
@@ -311,7 +320,7 @@ class PeerChannelTest {
     }
 
     @Test
-    void aSecretHas32To1024BytesAndIsNeverShown() {
+    void limitsSecretLengthAndMasksToString() {
         assertThat(ClusterSecret.parse("x".repeat(1024))).isEqualTo(ClusterSecret.parse("hex:" + "78".repeat(1024)));
         assertThatThrownBy(() -> ClusterSecret.parse("x".repeat(1025))).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> ClusterSecret.parse("x".repeat(31))).isInstanceOf(IllegalArgumentException.class);

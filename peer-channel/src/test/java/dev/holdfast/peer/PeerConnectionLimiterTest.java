@@ -11,93 +11,99 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Places are few, and strangers can't take those of peers. */
+/** Tests that connections are bounded, and that a flood cannot displace a real peer. */
 class PeerConnectionLimiterTest {
     private static final InetAddress PEER = InetAddress.ofLiteral("10.0.0.2");
 
-    private final PeerConnectionLimiter admission = new PeerConnectionLimiter(PeerLimits.DEFAULT);
-    private final AtomicInteger turnedOut = new AtomicInteger();
+    private final PeerConnectionLimiter limiter = new PeerConnectionLimiter(PeerLimits.DEFAULT);
+    private final AtomicInteger evictions = new AtomicInteger();
 
-    private Slot enter(InetAddress address, boolean expected) {
-        return admission.enter(address, expected, turnedOut::incrementAndGet);
+    private Slot admitFromPeerAddress() {
+        return limiter.enter(PEER, /* isPeerAddress= */ true, evictions::incrementAndGet);
     }
 
-    private List<Slot> strangers() {
-        List<Slot> places = new ArrayList<>();
+    private Slot admitFromUnknownAddress(String address) {
+        return limiter.enter(InetAddress.ofLiteral(address), /* isPeerAddress= */ false, evictions::incrementAndGet);
+    }
+
+    private List<Slot> floodFromUnknownAddresses() {
+        List<Slot> slots = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
-            places.add(enter(InetAddress.ofLiteral("192.0.2." + i % 250), false));
+            slots.add(admitFromUnknownAddress("192.0.2." + i % 250));
         }
-        return places;
+        return slots;
     }
 
     @Test
-    void strangersFromAnywhereAreBoundedAndKeepNoPeerOut() {
-        List<Slot> strangers = strangers();
-        assertThat(admission.connections()).isEqualTo(PeerLimits.DEFAULT.handshakes());
-        assertThat(turnedOut).hasValue(1000 - PeerLimits.DEFAULT.handshakes());
-        Slot peer = enter(PEER, true);
-        assertThat(turnedOut).hasValue(1000 - PeerLimits.DEFAULT.handshakes());
+    void admitsPeerDuringFloodFromUnknownAddresses() {
+        List<Slot> flood = floodFromUnknownAddresses();
+        assertThat(limiter.connections()).isEqualTo(PeerLimits.DEFAULT.handshakes());
+        assertThat(evictions).hasValue(1000 - PeerLimits.DEFAULT.handshakes());
+        Slot peer = admitFromPeerAddress();
+        assertThat(evictions).hasValue(1000 - PeerLimits.DEFAULT.handshakes());
         assertThat(peer.markAuthenticated()).isTrue();
-        strangers.forEach(Slot::close);
+        flood.forEach(Slot::close);
         peer.close();
-        assertThat(admission.connections()).isZero();
+        assertThat(limiter.connections()).isZero();
     }
 
-    /** An ordinary user of the peer's host can connect from its address as well. */
+    /**
+     * Any user on a peer's host can connect from the peer's address. Eviction is random, so the peer usually
+     * survives the few connections that arrive before its promotion, and is safe afterwards.
+     */
     @Test
-    void whoeverFillsThePlacesOfAPeersAddressDoesNotKeepItOut() {
-        int in = 0;
+    void usuallyAdmitsPeerDuringFloodFromItsOwnAddress() {
+        int admitted = 0;
         for (int round = 0; round < 1000; round++) {
-            Slot peer = enter(PEER, true);
+            Slot peer = admitFromPeerAddress();
             for (int i = 0; i < 8; i++) {
-                enter(PEER, true);
+                admitFromPeerAddress();
             }
             peer.knock();
             for (int i = 0; i < 1000; i++) {
-                enter(PEER, true);
+                admitFromPeerAddress();
             }
             if (peer.markAuthenticated()) {
-                in++;
+                admitted++;
                 peer.close();
             }
         }
-        assertThat(in).isGreaterThan(600);
-        assertThat(admission.connections()).isLessThanOrEqualTo(PeerLimits.DEFAULT.handshakes());
+        assertThat(admitted).isGreaterThan(600);
+        assertThat(limiter.connections()).isLessThanOrEqualTo(PeerLimits.DEFAULT.handshakes());
     }
 
     @Test
-    void oneAddressHasFewPlacesForThoseThatHaveProvenThemselves() {
-        List<Slot> places = new ArrayList<>();
+    void limitsAuthenticatedConnectionsPerAddress() {
+        List<Slot> slots = new ArrayList<>();
         for (int i = 0; i < PeerLimits.DEFAULT.connectionsPerAddress(); i++) {
-            Slot place = enter(PEER, true);
-            assertThat(place.markAuthenticated()).isTrue();
-            places.add(place);
+            Slot slot = admitFromPeerAddress();
+            assertThat(slot.markAuthenticated()).isTrue();
+            slots.add(slot);
         }
-        Slot more = enter(PEER, true);
-        assertThat(more.markAuthenticated()).isFalse();
-        places.getFirst().close();
-        assertThat(more.markAuthenticated()).isTrue();
+        Slot excess = admitFromPeerAddress();
+        assertThat(excess.markAuthenticated()).isFalse();
+        slots.getFirst().close();
+        assertThat(excess.markAuthenticated()).isTrue();
     }
 
     @Test
-    void whoeverHasProvenItselfTakesNoStrangersPlaceAndIsBoundedToo() {
-        int proven = 0;
+    void limitsAuthenticatedConnectionsInTotal() {
+        int authenticated = 0;
         for (int i = 0; i < 1000; i++) {
-            if (!enter(InetAddress.ofLiteral("198.51.100." + i % 250), false).markAuthenticated()) {
+            if (!admitFromUnknownAddress("198.51.100." + i % 250).markAuthenticated()) {
                 break;
             }
-            proven++;
+            authenticated++;
         }
-        assertThat(proven).isEqualTo(PeerLimits.DEFAULT.connections());
+        assertThat(authenticated).isEqualTo(PeerLimits.DEFAULT.connections());
     }
 
-    /** Each costs the processor some milliseconds, and nobody has proven anything yet. */
     @Test
-    void anAddressHasItsHandshakesOneAfterTheOtherAndHoldsUpNoOther() throws Exception {
+    void limitsHandshakeRate() throws Exception {
         long start = System.nanoTime();
         for (int i = 0; i < 5; i++) {
-            try (Slot place = enter(PEER, true)) {
-                Rig.await("its turn", place::takeTurn);
+            try (Slot slot = admitFromPeerAddress()) {
+                Rig.await("a handshake permit", slot::takeTurn);
             }
         }
         assertThat(Duration.ofNanos(System.nanoTime() - start))
@@ -106,15 +112,15 @@ class PeerConnectionLimiterTest {
 
     @Test
     @Timeout(60)
-    void nobodyWaitsForHandshakesFromElsewhereNorAPeerForItsHostsUsers() throws Exception {
-        Duration any = Duration.ofSeconds(1);
-        PeerConnectionLimiter slow = new PeerConnectionLimiter(
-                new PeerLimits(128, 8, 32, Duration.ofHours(1), 4, 1024, any, any, any, any, any, any));
-        assertThat(slow.enter(PEER, true, () -> {}).takeTurn()).isTrue();
-        assertThat(slow.enter(InetAddress.ofLiteral("192.0.2.1"), false, () -> {})
+    void limitsHandshakeRateSeparatelyForEachPool() throws Exception {
+        PeerConnectionLimiter slowLimiter =
+                new PeerConnectionLimiter(Rig.limitsWithHandshakeInterval(Duration.ofHours(1)));
+        assertThat(slowLimiter.enter(PEER, true, () -> {}).takeTurn()).isTrue();
+        assertThat(slowLimiter
+                        .enter(InetAddress.ofLiteral("192.0.2.1"), false, () -> {})
                         .takeTurn())
                 .isTrue();
-        Slot peer = slow.enter(PEER, true, () -> {});
+        Slot peer = slowLimiter.enter(PEER, true, () -> {});
         peer.knock();
         assertThat(peer.takeTurn()).isTrue();
         assertThat(peer.markAuthenticated()).isTrue();

@@ -7,8 +7,14 @@ import java.security.GeneralSecurityException;
 import java.util.List;
 import javax.net.ssl.SSLSocket;
 
-/** A client with the token that does as a test likes. */
+/**
+ * A blocking TLS client that knows the cluster's secret, so that tests can send arbitrary bytes after
+ * authenticating.
+ */
 final class Raw {
+    /** The server's first frame consists of only a length and an id. */
+    private static final int GREETING_BYTES = 2 * Integer.BYTES;
+
     private final TlsIdentity identity;
 
     Raw(ClusterSecret secret) {
@@ -19,16 +25,16 @@ final class Raw {
         }
     }
 
-    /** {@return a connection that was greeted} */
+    /** Connects, completes the handshake, and consumes the server's greeting. */
     SSLSocket connect(InetSocketAddress address) throws IOException {
         SSLSocket tls = (SSLSocket) identity.context().getSocketFactory().createSocket();
         tls.connect(address);
         tls.startHandshake();
-        tls.getInputStream().readNBytes(8);
+        tls.getInputStream().readNBytes(GREETING_BYTES);
         return tls;
     }
 
-    /** {@return whether the connection was resumed from an earlier one, which asks for no certificate} */
+    /** Connects, and returns whether an earlier TLS session was resumed, which would skip the certificate check. */
     boolean resumes(InetSocketAddress address) {
         long before = System.currentTimeMillis();
         try (SSLSocket tls = connect(address)) {

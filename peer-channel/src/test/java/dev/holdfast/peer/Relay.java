@@ -1,6 +1,7 @@
 package dev.holdfast.peer;
 
 import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -10,58 +11,58 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Stands between two agents, as a network does: records, freezes, cuts. */
-final class Relay implements java.io.Closeable {
+/** A TCP proxy that tests put between two agents to record traffic and to simulate network failures. */
+final class Relay implements Closeable {
     private final InetSocketAddress target;
     private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final ByteArrayOutputStream recorded = new ByteArrayOutputStream();
     private volatile boolean frozen;
-    private final AtomicLong left = new AtomicLong(Long.MAX_VALUE);
+    private final AtomicLong bytesUntilCut = new AtomicLong(Long.MAX_VALUE);
 
     Relay(InetSocketAddress target) throws IOException {
         this.target = target;
-        Thread.startVirtualThread(this::run);
+        Thread.startVirtualThread(this::acceptConnections);
     }
 
     InetSocketAddress address() {
         return (InetSocketAddress) server.getLocalSocketAddress();
     }
 
-    /** From now on no byte passes. */
+    /** Discards all further traffic, but keeps the connections open. */
     void freeze() {
         frozen = true;
     }
 
-    /** Ends both connections when so many more bytes have come from the target. */
+    /** Closes the connection once the target has sent this many more bytes. */
     void cutAfter(long bytes) {
-        left.set(bytes);
+        bytesUntilCut.set(bytes);
     }
 
-    /** {@return what the first client has sent so far} */
+    /** Returns all bytes that clients have sent to the target so far. */
     byte[] recorded() {
         synchronized (recorded) {
             return recorded.toByteArray();
         }
     }
 
-    private void run() {
+    private void acceptConnections() {
         try {
             while (true) {
-                Socket near = server.accept();
-                Socket far = new Socket();
-                far.connect(target);
-                sockets.add(near);
-                sockets.add(far);
-                Thread.startVirtualThread(() -> pump(near, far, true));
-                Thread.startVirtualThread(() -> pump(far, near, false));
+                Socket client = server.accept();
+                Socket upstream = new Socket();
+                upstream.connect(target);
+                sockets.add(client);
+                sockets.add(upstream);
+                Thread.startVirtualThread(() -> pump(client, upstream, true));
+                Thread.startVirtualThread(() -> pump(upstream, client, false));
             }
         } catch (IOException e) {
-            // Closed.
+            // The proxy was closed.
         }
     }
 
-    private void pump(Socket from, Socket to, boolean forward) {
+    private void pump(Socket from, Socket to, boolean towardsTarget) {
         byte[] buffer = new byte[4096];
         try (from;
                 to) {
@@ -71,17 +72,17 @@ final class Relay implements java.io.Closeable {
                 if (frozen) {
                     continue;
                 }
-                if (forward) {
+                if (towardsTarget) {
                     synchronized (recorded) {
                         recorded.write(buffer, 0, n);
                     }
-                } else if (left.addAndGet(-n) < 0) {
+                } else if (bytesUntilCut.addAndGet(-n) < 0) {
                     return;
                 }
                 to.getOutputStream().write(buffer, 0, n);
             }
         } catch (IOException e) {
-            // One of them has gone.
+            // One side has closed its connection.
         }
     }
 

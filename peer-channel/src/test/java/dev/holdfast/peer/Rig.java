@@ -12,28 +12,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Channels on loopback, with limits short enough to wait for. */
+/**
+ * Starts {@link PeerChannel}s on the loopback interface, with small limits and short timeouts, and closes them
+ * after the test.
+ */
 final class Rig implements AutoCloseable {
     static final ClusterSecret OLD = ClusterSecret.parse("an old secret that is long enough for a test");
     static final ClusterSecret NEW = ClusterSecret.parse("hex:" + "0f1e2d3c4b5a6978".repeat(4));
     static final Duration SOON = Duration.ofSeconds(20);
-    static final PeerLimits LIMITS = new PeerLimits(
-            16,
-            8,
-            6,
-            Duration.ofMillis(1),
-            2,
-            64 * 1024,
-            Duration.ofSeconds(3),
-            Duration.ofSeconds(3),
-            Duration.ofSeconds(30),
-            Duration.ofSeconds(1),
-            Duration.ofMillis(50),
-            Duration.ofMillis(200));
+    static final PeerLimits LIMITS = limitsWithHandshakeInterval(Duration.ofMillis(1));
 
-    private final List<Closeable> open = new ArrayList<>();
+    private final List<Closeable> resources = new ArrayList<>();
 
     /** A channel and its counters. */
     record Agent(PeerChannel channel, PeerCounters counters) {
@@ -54,6 +46,23 @@ final class Rig implements AutoCloseable {
         }
     }
 
+    static PeerLimits limitsWithHandshakeInterval(Duration handshakeInterval) {
+        return new PeerLimits(
+                /* maxConnections= */ 16,
+                /* maxConnectionsPerAddress= */ 8,
+                /* maxPendingHandshakes= */ 6,
+                handshakeInterval,
+                /* maxRequestsPerConnection= */ 2,
+                /* maxFrameBytes= */ 64 * 1024,
+                /* handshakeTimeout= */ Duration.ofSeconds(3),
+                /* requestTimeout= */ Duration.ofSeconds(3),
+                /* idleTimeout= */ Duration.ofSeconds(30),
+                /* deadPeerTimeout= */ Duration.ofSeconds(1),
+                /* minBackoff= */ Duration.ofMillis(50),
+                /* maxBackoff= */ Duration.ofMillis(200));
+    }
+
+    /** Starts an agent that responds with "CALLER asked NAME: REQUEST". */
     Agent agent(String name, ClusterSecret... secrets) {
         return agent(name, LIMITS, (from, request) -> from + " asked " + name + ": " + request, secrets);
     }
@@ -72,7 +81,7 @@ final class Rig implements AutoCloseable {
                     handler,
                     counters,
                     limits);
-            open.add(channel::close);
+            resources.add(channel::close);
             channel.start();
             return new Agent(channel, counters);
         } catch (GeneralSecurityException e) {
@@ -81,17 +90,18 @@ final class Rig implements AutoCloseable {
     }
 
     void closeLater(Closeable closeable) {
-        open.add(closeable);
+        resources.add(closeable);
     }
 
-    static void await(String what, BooleanSupplier condition) {
-        long end = System.nanoTime() + SOON.toNanos();
+    /** Polls until the condition holds, and fails the test after {@link #SOON}. */
+    static void await(String description, BooleanSupplier condition) {
+        long deadline = System.nanoTime() + SOON.toNanos();
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - end > 0) {
-                throw new AssertionError("waited in vain for " + what);
+            if (System.nanoTime() - deadline > 0) {
+                throw new AssertionError("timed out waiting for " + description);
             }
             Thread.onSpinWait();
-            java.util.concurrent.locks.LockSupport.parkNanos(2_000_000);
+            LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
         }
     }
 
@@ -107,7 +117,7 @@ final class Rig implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (Closeable closeable : open.reversed()) {
+        for (Closeable closeable : resources.reversed()) {
             closeable.close();
         }
     }

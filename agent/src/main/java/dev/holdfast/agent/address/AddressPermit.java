@@ -20,16 +20,21 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Decides whether an address may be allowed, and finds a virtual router id for it. */
+/**
+ * Validates a virtual address that an operator wants to allow for services, and allocates its VRRP virtual
+ * router id. The address must be unused and lie in the subnet of a configured VRRP interface. Once it is
+ * allowed, a service can claim it with the {@code holdfast.address} label.
+ */
 public final class AddressPermit {
-    private static final int ROUTER_IDS = 255;
+    private static final int MAX_ROUTER_ID = 255;
 
     private AddressPermit() {}
 
     /**
-     * {@return the virtual router id for the address} Listens to the network for some seconds.
+     * Returns the virtual router id for an address. An address that is already allowed or configured keeps its id.
+     * For a new address, this method blocks for a few seconds while it listens for other routers.
      *
-     * @throws ControlException if the address is not free, or not in the network
+     * @throws ControlException if the address is in use or outside the subnet, or if no id is free
      */
     public static int routerId(IpAddress address, HoldfastConfig config, MemberList list)
             throws ControlException, InterruptedException {
@@ -50,63 +55,70 @@ public final class AddressPermit {
                 return instance.spec().virtualRouterId();
             }
         }
-        HostSurvey host = HostSurvey.withoutDocker();
-        InterfaceInfo card = card(address, config.vrrp().specs(), host);
-        // These may be off at the moment.
+        return allocateUnusedId(address, config, list);
+    }
+
+    private static int allocateUnusedId(IpAddress address, HoldfastConfig config, MemberList list)
+            throws ControlException, InterruptedException {
+        HostSurvey survey = HostSurvey.withoutDocker();
+        InterfaceInfo nic = findInterface(address, config.vrrp().specs(), survey);
+        // Members and gateways may be down right now, so a probe of the network could miss them.
         if (list.members().stream().anyMatch(member -> member.details().has(address.toInetAddress()))
                 || DefaultGateway.ipv4Routers().contains(address.toInetAddress())) {
             throw inUse(address);
         }
-        Set<Integer> taken = new HashSet<>();
-        routersAround(address, host, card).forEach(advert -> taken.add(advert.virtualRouterId()));
-        config.vrrp().specs().forEach(spec -> taken.add(spec.virtualRouterId()));
-        list.allowed().forEach(entry -> taken.add(entry.routerId()));
-        // Starts at the last byte, so that two hosts that each allow an address at the same time choose different ids.
-        return IntStream.range(0, ROUTER_IDS)
-                .map(step -> Math.floorMod((address.low() & 0xff) + step - 1, ROUTER_IDS) + 1)
-                .filter(id -> !taken.contains(id))
+        Set<Integer> usedIds = new HashSet<>();
+        probeNetwork(address, survey, nic).forEach(advert -> usedIds.add(advert.virtualRouterId()));
+        config.vrrp().specs().forEach(spec -> usedIds.add(spec.virtualRouterId()));
+        list.allowed().forEach(entry -> usedIds.add(entry.routerId()));
+        // Start at the address's last byte, so that concurrent allocations on two hosts choose different ids.
+        return IntStream.range(0, MAX_ROUTER_ID)
+                .map(step -> Math.floorMod((address.low() & 0xff) + step - 1, MAX_ROUTER_ID) + 1)
+                .filter(id -> !usedIds.contains(id))
                 .findFirst()
                 .orElseThrow(() -> new ControlException("too-many: this network has no free virtual router id"));
     }
 
-    private static InterfaceInfo card(IpAddress address, List<InstanceSpec> configured, HostSurvey host)
+    private static InterfaceInfo findInterface(IpAddress address, List<InstanceSpec> configured, HostSurvey survey)
             throws ControlException {
         return ServiceRouters.model(configured, address).stream()
-                .flatMap(model ->
-                        host.cards().stream().filter(card -> card.name().equals(model.interfaceName())))
-                .filter(card -> card.addresses().stream().anyMatch(own -> isHostIn(own, address)))
+                .flatMap(template ->
+                        survey.cards().stream().filter(nic -> nic.name().equals(template.interfaceName())))
+                .filter(nic -> nic.addresses().stream().anyMatch(local -> isHostAddressIn(local, address)))
                 .findFirst()
                 .orElseThrow(() -> new ControlException("other-network: " + address
                         + " is not a host address in the network of a configured virtual address"));
     }
 
-    private static boolean isHostIn(VipAddress network, IpAddress address) {
-        int bits = address.family().addressBytes() * Byte.SIZE - network.prefixLength();
+    /** Returns whether the address is in the subnet, and is neither its network nor its broadcast address. */
+    private static boolean isHostAddressIn(VipAddress network, IpAddress address) {
+        int hostBits = address.family().addressBytes() * Byte.SIZE - network.prefixLength();
         if (!network.networkContains(address)) {
             return false;
         }
-        int ones = new BigInteger(1, address.toBytes())
-                .mod(BigInteger.TWO.pow(bits))
+        int setHostBits = new BigInteger(1, address.toBytes())
+                .mod(BigInteger.TWO.pow(hostBits))
                 .bitCount();
-        return ones > 0 && ones < bits;
+        return setHostBits > 0 && setHostBits < hostBits;
     }
 
-    private static Set<ObservedAdvert> routersAround(IpAddress address, HostSurvey host, InterfaceInfo card)
+    /** Probes the network and returns the adverts of other routers. Fails if any host already uses the address. */
+    private static Set<ObservedAdvert> probeNetwork(IpAddress address, HostSurvey survey, InterfaceInfo nic)
             throws ControlException, InterruptedException {
-        VipHolderToJoin found;
+        VipHolderToJoin result;
         try {
-            found = host.find(address, card);
+            result = survey.find(address, nic);
         } catch (InitRefusedException e) {
             throw e.refusal() == InitRefusedException.InitRefusal.CLUSTER_RUNS
                     ? inUse(address)
                     : new ControlException(String.valueOf(e.getMessage()));
         }
-        if (found.here() != VipHolderToJoin.Here.NOTHING
-                || found.answers()
-                || found.heard().stream().anyMatch(advert -> advert.addresses().contains(address))) {
+        if (result.here() != VipHolderToJoin.Here.NOTHING
+                || result.answers()
+                || result.heard().stream().anyMatch(advert -> advert.addresses().contains(address))) {
             throw inUse(address);
         }
-        return found.heard();
+        return result.heard();
     }
 
     private static ControlException inUse(IpAddress address) {

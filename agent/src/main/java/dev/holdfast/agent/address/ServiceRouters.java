@@ -14,75 +14,89 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Makes a virtual router for each allowed address, after the model of a configured one. Pure. */
+/**
+ * Generates a VRRP instance, called a service router, for each address that services may claim with the
+ * {@code holdfast.address} label. A service router copies its interface, peers and keys from the closest
+ * configured instance, its template. All methods are pure functions.
+ */
 public final class ServiceRouters {
-    /** No configured instance has a space in its name. */
-    private static final String PREFIX = "address ";
+    /** The space prevents name clashes, because configured instance names cannot contain one. */
+    private static final String NAME_PREFIX = "address ";
     /** The interval is short because a successor waits for a part of it after a container has crashed. */
     private static final Duration ADVERT_INTERVAL = Duration.ofMillis(200);
-    /** A silent holder gets the same three seconds as with VRRP's defaults, so that a short freeze moves nothing. */
+    /**
+     * Gives an unresponsive MASTER the same three seconds as VRRP's defaults, so that a short pause causes no
+     * failover.
+     */
     private static final int MISSED_ADVERTS = 15;
     /** The kernel must keep the address for as long as the other hosts wait. */
-    private static final Duration LIFETIME = Duration.ofSeconds(4);
+    private static final Duration ADDRESS_LIFETIME = Duration.ofSeconds(4);
 
     private ServiceRouters() {}
 
-    /** {@return whether an instance was made here} Its FAULT only means that the service runs elsewhere, and its MASTER does not heal. */
+    /**
+     * Returns whether an instance name belongs to a service router. Such an instance is in FAULT whenever its
+     * service runs on another host, and being its MASTER does not entitle a host to heal the Swarm.
+     */
     public static boolean isOne(String name) {
-        return name.startsWith(PREFIX);
+        return name.startsWith(NAME_PREFIX);
     }
 
-    /** {@return the routers, with their models' peers and keys} An address or an id that another instance has gets none. */
+    /** Returns the service routers. An address is skipped if another instance already uses it or its router id. */
     public static List<InstanceSpec> of(List<InstanceSpec> configured, List<AllowedAddress> allowed) {
-        List<InstanceSpec> all = new ArrayList<>(configured);
+        List<InstanceSpec> instances = new ArrayList<>(configured);
         for (AllowedAddress entry : allowed) {
             IpAddress address = IpAddress.parse(entry.address());
             model(configured, address)
-                    .map(model -> router(model, address, entry.routerId()))
-                    .filter(made -> all.stream()
+                    .map(template -> createRouter(template, address, entry.routerId()))
+                    .filter(router -> instances.stream()
                             .noneMatch(
-                                    other -> has(other, address) || other.id().equals(made.id())))
-                    .ifPresent(all::add);
+                                    other -> has(other, address) || other.id().equals(router.id())))
+                    .ifPresent(instances::add);
         }
-        return List.copyOf(all.subList(configured.size(), all.size()));
+        return List.copyOf(instances.subList(configured.size(), instances.size()));
     }
 
-    /** {@return whether the address is one of the instance's} */
+    /** Returns whether the address is one of the instance's virtual addresses. */
     public static boolean has(InstanceSpec spec, IpAddress address) {
         return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
                 .anyMatch(vip -> vip.address().equals(address));
     }
 
-    /** {@return the instance whose address shares the longest prefix with this one} */
+    /** Returns the configured instance whose virtual address shares the longest prefix with the given address. */
     static Optional<InstanceSpec> model(List<InstanceSpec> configured, IpAddress address) {
-        BigInteger wanted = new BigInteger(1, address.toBytes());
         return configured.stream()
                 .filter(spec -> spec.family() == address.family())
-                .min(Comparator.comparingInt(spec -> spec.addresses().stream()
-                        .mapToInt(vip -> new BigInteger(1, vip.address().toBytes())
-                                .xor(wanted)
-                                .bitLength())
-                        .min()
-                        .orElse(Integer.MAX_VALUE)));
+                .min(Comparator.comparingInt(spec -> distance(spec, address)));
     }
 
-    private static InstanceSpec router(InstanceSpec model, IpAddress address, int id) {
-        // A link that needs more patience, such as Wi-Fi, keeps its pace.
-        boolean lossy = model.downTimerAdverts() > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS;
-        return InstanceSpec.builder(PREFIX + address, model.interfaceName(), id)
+    /** Returns the number of bits after the longest prefix that the address shares with an address of the instance. */
+    private static int distance(InstanceSpec spec, IpAddress address) {
+        BigInteger bits = new BigInteger(1, address.toBytes());
+        return spec.addresses().stream()
+                .map(vip -> new BigInteger(1, vip.address().toBytes()))
+                .mapToInt(vipBits -> vipBits.xor(bits).bitLength())
+                .min()
+                .orElse(Integer.MAX_VALUE);
+    }
+
+    private static InstanceSpec createRouter(InstanceSpec template, IpAddress address, int id) {
+        // A template with a raised down timer indicates a lossy link, such as Wi-Fi, which needs slower timing.
+        boolean lossy = template.downTimerAdverts() > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS;
+        return InstanceSpec.builder(NAME_PREFIX + address, template.interfaceName(), id)
                 .version(VrrpVersion.V3)
                 .family(address.family())
-                .priority(Math.min(model.priority(), RouterSettings.OWNER_PRIORITY - 1))
+                .priority(Math.min(template.priority(), RouterSettings.OWNER_PRIORITY - 1))
                 .advertInterval(lossy ? Duration.ofSeconds(1) : ADVERT_INTERVAL)
-                .downTimerAdverts(lossy ? model.downTimerAdverts() : MISSED_ADVERTS)
-                .vipLifetime(LIFETIME)
-                // Each move resets the open connections.
+                .downTimerAdverts(lossy ? template.downTimerAdverts() : MISSED_ADVERTS)
+                .vipLifetime(ADDRESS_LIFETIME)
+                // Avoid needless moves, because each move resets the open connections.
                 .preempt(false)
-                // Without a prefix, the host never takes it as its own source address.
+                // Without a subnet prefix, the kernel never picks the address as the source of outgoing connections.
                 .addresses(List.of(VipAddress.parse(address.toString())))
-                .transport(model.transport())
-                .hmac(model.hmac())
-                .announcements(model.announcements())
+                .transport(template.transport())
+                .hmac(template.hmac())
+                .announcements(template.announcements())
                 .build();
     }
 }

@@ -1,4 +1,7 @@
-/** The addresses that the administrator has allowed for services, and their virtual routers. */
+/**
+ * Service addresses: virtual IP addresses that follow a Docker service with the {@code holdfast.address} label.
+ * This package validates such addresses and generates their VRRP instances.
+ */
 @NullMarked
 package dev.holdfast.agent.address;
 

@@ -31,13 +31,20 @@ import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Between VRRP and the loop: tells the loop of the routers, and gives each instance its standing. It decides nothing. Thread-safe. */
+/**
+ * Makes virtual addresses follow the services behind them, by connecting the Swarm reconciler to the VRRP
+ * engine.
+ *
+ * <p>In each round, the reconciler rates how well this host can serve each address, as a {@link Fitness}. This
+ * class turns the ratings into VRRP priorities, faults and hand-overs, and reports the VRRP states back. It
+ * makes no decisions itself. It is thread-safe.
+ */
 public final class AddressFollower {
     private static final Logger LOG = LoggerFactory.getLogger(AddressFollower.class);
+    private static final int LOWEST_PRIORITY = 1;
 
     private final Trackers trackers;
     private final Function<InstanceSpec, VrrpState> states;
@@ -46,14 +53,13 @@ public final class AddressFollower {
     private final Set<String> handedOver = new HashSet<>();
 
     private List<InterfaceInfo> interfaces = List.of();
-    private String self = "";
+    private String localName = "";
     private boolean maintenance;
-    private List<Followed> followed = List.of();
-    private Map<String, Standing> standings = Map.of();
+    private List<ManagedAddress> managedAddresses = List.of();
+    private Map<String, Standing> ratings = Map.of();
 
-    /** @param instance null if it is unusable */
-    private record Followed(
-            String address, Serving.Kind kind, @Nullable InstanceSpec instance) {}
+    /** A virtual address and its VRRP instance. The instance is empty if this host cannot run one for the address. */
+    private record ManagedAddress(String address, Serving.Kind kind, Optional<InstanceSpec> instance) {}
 
     public AddressFollower(Trackers trackers, Function<InstanceSpec, VrrpState> states, VrrpEngineApi engine) {
         this.trackers = trackers;
@@ -61,119 +67,155 @@ public final class AddressFollower {
         this.engine = engine;
     }
 
-    /** Takes this host's interfaces, without their virtual addresses. */
+    /** Sets this host's network interfaces. The caller must have removed the virtual addresses from them. */
     public synchronized void setInterfaces(List<InterfaceInfo> current) {
         interfaces = current;
     }
 
-    /** Call it as soon as the engine has these routers: a new one must be in FAULT before its first election ends. */
+    /**
+     * Rebuilds the list of managed addresses. Must be called right after the VRRP engine was reconfigured, because a
+     * new service router has to be in FAULT before its first election ends.
+     */
     public synchronized void applied(
             HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> allowed) {
-        List<InstanceSpec> tracking = config.vrrp().groupedInstances().stream()
+        List<InstanceSpec> swarmTrackingInstances = config.vrrp().groupedInstances().stream()
                 .filter(instance -> instance.track().swarm().isPresent()
                         && instance.spec().priority() != RouterSettings.OWNER_PRIORITY)
                 .map(InstanceConfig::spec)
                 .toList();
-        List<Followed> all = new ArrayList<>();
+        List<ManagedAddress> addresses = new ArrayList<>();
+        List<InstanceSpec> candidates = Stream.concat(serviceRouters.stream(), swarmTrackingInstances.stream())
+                .toList();
         for (AllowedAddress entry : allowed) {
-            all.add(Stream.concat(serviceRouters.stream(), tracking.stream())
-                    .filter(spec -> ServiceRouters.has(spec, IpAddress.parse(entry.address())))
-                    .map(spec -> new Followed(
-                            entry.address(),
-                            ServiceRouters.isOne(spec.name()) ? Serving.Kind.SERVICE : Serving.Kind.SHARED,
-                            spec))
-                    .findFirst()
-                    .orElse(new Followed(entry.address(), Serving.Kind.UNUSABLE, null)));
+            addresses.add(withInstance(entry.address(), candidates));
         }
-        for (InstanceSpec spec : tracking) {
-            // Names differ between hosts, so the lowest address stands for an instance.
-            if (all.size() < Serving.MAX_ADDRESSES && all.stream().noneMatch(one -> spec.equals(one.instance()))) {
-                spec.addresses().stream()
-                        .map(VipAddress::address)
-                        .min(Comparator.naturalOrder())
-                        .ifPresent(lowest -> all.add(
-                                new Followed(lowest.toInetAddress().getHostAddress(), Serving.Kind.CONFIGURED, spec)));
+        for (InstanceSpec spec : swarmTrackingInstances) {
+            boolean alreadyAdded =
+                    addresses.stream().anyMatch(managed -> managed.instance().equals(Optional.of(spec)));
+            if (!alreadyAdded && addresses.size() < Serving.MAX_ADDRESSES) {
+                // Instance names may differ between hosts, so the lowest address identifies an instance.
+                lowestAddress(spec)
+                        .ifPresent(address ->
+                                addresses.add(new ManagedAddress(address, Serving.Kind.CONFIGURED, Optional.of(spec))));
             }
         }
-        self = config.node();
-        // Without the channel nobody could say that this host is outdone.
-        followed = config.peers().isOn() && config.swarm().enabled() ? all : List.of();
-        publish();
+        localName = config.node();
+        // Comparing this host with the others needs both the peer channel and Docker.
+        managedAddresses = config.peers().isOn() && config.swarm().enabled() ? addresses : List.of();
+        publishPriorities();
     }
 
-    /** Applies the standings of a round. {@return what the loop does not know yet} */
+    private static ManagedAddress withInstance(String address, List<InstanceSpec> candidates) {
+        for (InstanceSpec spec : candidates) {
+            if (ServiceRouters.has(spec, IpAddress.parse(address))) {
+                Serving.Kind kind = ServiceRouters.isOne(spec.name()) ? Serving.Kind.SERVICE : Serving.Kind.SHARED;
+                return new ManagedAddress(address, kind, Optional.of(spec));
+            }
+        }
+        return new ManagedAddress(address, Serving.Kind.UNUSABLE, Optional.empty());
+    }
+
+    private static Optional<String> lowestAddress(InstanceSpec spec) {
+        return spec.addresses().stream()
+                .map(VipAddress::address)
+                .min(Comparator.naturalOrder())
+                .map(address -> address.toInetAddress().getHostAddress());
+    }
+
+    /**
+     * Applies the ratings of a reconciliation round to the VRRP instances.
+     *
+     * @return the current VRRP states as an observation for the reconciler, or empty if it already has them
+     */
     public synchronized Optional<Observation> follow(Following latest) {
-        Map<String, Standing> before = standings;
-        standings = latest.standings();
-        boolean changed = false;
-        for (Followed one : followed) {
-            Standing old = before.get(one.address());
-            Standing now = standings.get(one.address());
-            if (now == null || one.instance() == null) {
+        Map<String, Standing> previousRatings = ratings;
+        ratings = latest.standings();
+        boolean fitnessChanged = false;
+        for (ManagedAddress managed : managedAddresses) {
+            Standing current = ratings.get(managed.address());
+            if (current == null || managed.instance().isEmpty()) {
                 continue;
             }
-            if (old == null || old.fitness() != now.fitness()) {
-                changed = true;
-                if (now.fitness() == Fitness.OUTDONE || (old != null && old.fitness() == Fitness.OUTDONE)) {
-                    LOG.info(
-                            "({}) this host {}: {}",
-                            one.instance().name(),
-                            now.fitness() == Fitness.FIT ? "is back in line" : "gives way",
-                            now.why());
-                }
+            String instance = managed.instance().get().name();
+            Optional<Standing> previous = Optional.ofNullable(previousRatings.get(managed.address()));
+            if (previous.isEmpty() || previous.get().fitness() != current.fitness()) {
+                fitnessChanged = true;
+                logFitnessChange(instance, previous, current);
             }
-            if (now.handOver() != null && (old == null || !now.handOver().equals(old.handOver()))) {
-                handedOver.add(one.address());
-                var _ = engine.handOver(Optional.of(one.instance().name()));
-            } else if (now.fitness() == Fitness.FIT && handedOver.remove(one.address())) {
-                var _ = engine.standForElection(one.instance().name());
+            if (requestsNewHandOver(previous, current)) {
+                handedOver.add(managed.address());
+                var _ = engine.handOver(Optional.of(instance));
+            } else if (current.fitness() == Fitness.FIT && handedOver.remove(managed.address())) {
+                var _ = engine.standForElection(instance);
             }
         }
-        if (changed) {
-            publish();
+        if (fitnessChanged) {
+            publishPriorities();
         }
-        List<Serving.Router> routers = followed.stream()
-                .map(one -> new Serving.Router(one.address(), one.kind(), part(one), hostAddress(one)))
+        List<Serving.Router> routers = managedAddresses.stream()
+                .map(managed -> new Serving.Router(
+                        managed.address(),
+                        managed.kind(),
+                        electionRole(managed),
+                        hostAddress(managed).orElse(null)))
                 .toList();
-        return routers.equals(latest.routers()) && self.equals(latest.self())
-                ? Optional.empty()
-                : Optional.of(new Observation.Routers(self, routers));
+        boolean upToDate = routers.equals(latest.routers()) && localName.equals(latest.self());
+        return upToDate ? Optional.empty() : Optional.of(new Observation.Routers(localName, routers));
+    }
+
+    private static boolean requestsNewHandOver(Optional<Standing> previous, Standing current) {
+        return current.handOver() != null
+                && (previous.isEmpty()
+                        || !current.handOver().equals(previous.get().handOver()));
+    }
+
+    /** Logs when another host starts or stops being the better choice for an address. */
+    private static void logFitnessChange(String instance, Optional<Standing> previous, Standing current) {
+        boolean wasOutranked = previous.isPresent() && previous.get().fitness() == Fitness.OUTDONE;
+        if (wasOutranked || current.fitness() == Fitness.OUTDONE) {
+            String change = current.fitness() == Fitness.FIT ? "is back in line" : "gives way";
+            LOG.info("({}) this host {}: {}", instance, change, current.why());
+        }
     }
 
     /** Keeps all routers of this host in FAULT, or lets them take part again. */
     public synchronized void setMaintenance(boolean on) {
         maintenance = on;
         trackers.setMaintenance(on);
-        publish();
+        publishPriorities();
     }
 
-    private void publish() {
-        Map<String, Fitness> configured = new HashMap<>();
-        for (Followed one : followed) {
-            InstanceSpec spec = one.instance();
-            if (spec != null && one.kind() == Serving.Kind.SERVICE) {
+    /** Sets the priorities of service routers directly, and those of configured instances through their trackers. */
+    private void publishPriorities() {
+        Map<String, Fitness> worstFitnessByInstance = new HashMap<>();
+        for (ManagedAddress managed : managedAddresses) {
+            if (managed.instance().isEmpty()) {
+                continue;
+            }
+            InstanceSpec spec = managed.instance().get();
+            if (managed.kind() == Serving.Kind.SERVICE) {
                 var _ = engine.track(
-                        spec.name(),
-                        switch (maintenance ? Fitness.UNFIT : fitness(one)) {
-                            case FIT -> new EffectivePriority(spec.priority(), List.of());
-                            case OUTDONE -> new EffectivePriority(1, List.of());
-                            case UNPROVEN, UNFIT ->
-                                new EffectivePriority(spec.priority(), List.of("no container is ready here"));
-                        });
-            } else if (spec != null) {
-                configured.merge(spec.name(), fitness(one), BinaryOperator.maxBy(Comparator.<Fitness>naturalOrder()));
+                        spec.name(), servicePriority(spec, maintenance ? Fitness.UNFIT : fitness(managed)));
+            } else {
+                worstFitnessByInstance.merge(
+                        spec.name(), fitness(managed), BinaryOperator.maxBy(Comparator.<Fitness>naturalOrder()));
             }
         }
-        trackers.follow(configured);
+        trackers.follow(worstFitnessByInstance);
     }
 
-    private @Nullable String hostAddress(Followed one) {
-        InstanceSpec spec = one.instance();
-        return spec == null
-                ? null
-                : hostAddress(IpAddress.parse(one.address()), spec.interfaceName(), interfaces)
-                        .map(IpAddress::toString)
-                        .orElse(null);
+    private static EffectivePriority servicePriority(InstanceSpec spec, Fitness fitness) {
+        return switch (fitness) {
+            case FIT -> new EffectivePriority(spec.priority(), List.of());
+            case OUTDONE -> new EffectivePriority(LOWEST_PRIORITY, List.of());
+            case UNPROVEN, UNFIT -> new EffectivePriority(spec.priority(), List.of("no container is ready here"));
+        };
+    }
+
+    private Optional<String> hostAddress(ManagedAddress managed) {
+        return managed.instance()
+                .flatMap(spec -> hostAddress(IpAddress.parse(managed.address()), spec.interfaceName(), interfaces))
+                .map(IpAddress::toString);
     }
 
     /**
@@ -181,37 +223,39 @@ public final class AddressFollower {
      * because Docker's proxy accepts IPv6 connections even for a dead program.
      */
     static Optional<IpAddress> hostAddress(IpAddress virtual, String vrrpInterface, List<InterfaceInfo> interfaces) {
-        Predicate<InterfaceInfo> speaksVrrp = card -> card.name().equals(vrrpInterface);
+        Predicate<InterfaceInfo> isVrrpInterface = nic -> nic.name().equals(vrrpInterface);
         Predicate<InterfaceInfo> inNetwork =
-                card -> card.addresses().stream().anyMatch(own -> own.networkContains(virtual));
-        return Stream.of(speaksVrrp.and(inNetwork), inNetwork, speaksVrrp)
-                .flatMap(choice -> interfaces.stream().filter(choice))
-                .limit(1)
-                .flatMap(card -> card.addresses().stream())
-                .filter(own -> !own.address().isLinkLocal())
-                .min(Comparator.comparing((VipAddress own) -> own.address().family() != IpFamily.IPV4)
-                        .thenComparing(own -> !own.networkContains(virtual)))
+                nic -> nic.addresses().stream().anyMatch(local -> local.networkContains(virtual));
+        Optional<InterfaceInfo> bestInterface = Stream.of(isVrrpInterface.and(inNetwork), inNetwork, isVrrpInterface)
+                .flatMap(criterion -> interfaces.stream().filter(criterion))
+                .findFirst();
+        Comparator<VipAddress> preferredFirst = Comparator.comparing(
+                        (VipAddress local) -> local.address().family() != IpFamily.IPV4)
+                .thenComparing(local -> !local.networkContains(virtual));
+        return bestInterface.stream()
+                .flatMap(nic -> nic.addresses().stream())
+                .filter(local -> !local.address().isLinkLocal())
+                .min(preferredFirst)
                 .map(VipAddress::address);
     }
 
-    private Fitness fitness(Followed one) {
-        Standing standing = standings.get(one.address());
-        return standing == null ? Fitness.UNPROVEN : standing.fitness();
+    private Fitness fitness(ManagedAddress managed) {
+        Standing rating = ratings.get(managed.address());
+        return rating == null ? Fitness.UNPROVEN : rating.fitness();
     }
 
-    private Serving.Part part(Followed one) {
-        InstanceSpec spec = one.instance();
-        if (spec == null) {
+    private Serving.Part electionRole(ManagedAddress managed) {
+        if (managed.instance().isEmpty()) {
             return Serving.Part.OUT;
         }
+        InstanceSpec spec = managed.instance().get();
         return switch (states.apply(spec)) {
             case MASTER -> Serving.Part.HOLDS;
-            case BACKUP ->
-                fitness(one) == Fitness.FIT
-                                && !trackers.effective(spec.name(), spec.priority())
-                                        .inDoubt()
-                        ? Serving.Part.STANDS_BY
-                        : Serving.Part.LAST_RESORT;
+            case BACKUP -> {
+                boolean ready = fitness(managed) == Fitness.FIT
+                        && !trackers.effective(spec.name(), spec.priority()).inDoubt();
+                yield ready ? Serving.Part.STANDS_BY : Serving.Part.LAST_RESORT;
+            }
             case INIT, FAULT -> Serving.Part.OUT;
         };
     }

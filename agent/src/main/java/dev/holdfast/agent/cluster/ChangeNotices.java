@@ -15,75 +15,88 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Tells people of new members and changed settings. Every host that sees a change announces it, and the history merges the duplicates. */
+/**
+ * Notifies operators when a host joins the cluster or a shared setting changes, so that misuse of the cluster's
+ * token is noticed. Every host that sees a change records a notice, and the history removes the duplicates by
+ * key.
+ */
 public final class ChangeNotices {
-    private static final String IF_NOT_YOU = " If that was not you, change the token.";
-    private static final int MAX_JOINS = 10;
+    private static final String SECURITY_ADVICE = " If that was not you, change the token.";
+    private static final int MAX_JOIN_NOTICES = 10;
 
     private ChangeNotices() {}
 
-    /** Writes the notices of a change, and tells an alert URL that it has been replaced. */
-    public static void announce(Membership.Change change, HoldfastConfig file, Recorder history, Alerts alerts) {
+    /** Records the notices for a change. If the alert URL was replaced, also sends a last alert to the old URL. */
+    public static void announce(Membership.Change change, HoldfastConfig config, Recorder history, Alerts alerts) {
         of(change).forEach(history::notice);
         replacedUrl(change)
-                .flatMap(EffectiveSettings.of(file, MemberList.EMPTY)::withIfValid)
+                .flatMap(EffectiveSettings.of(config, MemberList.EMPTY)::withIfValid)
                 .flatMap(former -> former.alerts().webhook())
                 .ifPresent(former -> alerts.tellFormerReceiver(
                         former,
-                        file.node(),
-                        text(change.after().setting(SettingKey.ALERTS).orElseThrow())));
+                        config.node(),
+                        describe(change.after().setting(SettingKey.ALERTS).orElseThrow())));
     }
 
-    /** {@return the texts, by a key that is the same on all hosts} */
+    /** Returns the text of each notice, under a key that is the same on all hosts. */
     static Map<String, String> of(Membership.Change change) {
         Map<String, String> notices = new LinkedHashMap<>();
+        // One message can add a whole list of members, and must not flood the history.
         List<Member> joined = change.after().members().stream()
-                .filter(member ->
-                        change.news() && !member.name().equals(change.running().getFirst()))
-                .filter(member -> member.generation()
-                        > change.before()
-                                .entry(member.name())
-                                .map(Member::generation)
-                                .orElse(0L))
+                .filter(member -> isNewRemoteMember(change, member))
+                .limit(MAX_JOIN_NOTICES)
                 .toList();
-        // One message can bring a whole list, and must not push the history out.
-        for (Member member : joined.subList(0, Math.min(joined.size(), MAX_JOINS))) {
+        for (Member member : joined) {
             String address = member.details().addresses().stream().findFirst().orElse("an unknown address");
             notices.put(
                     "joined/" + member.name() + "/" + member.generation(),
-                    member.name() + " has joined the cluster. It is at " + address + "." + IF_NOT_YOU);
+                    member.name() + " has joined the cluster. It is at " + address + "." + SECURITY_ADVICE);
         }
         changedSettings(change)
                 .forEach(setting ->
-                        notices.put("set/" + setting.key().label() + "/" + setting.generation(), text(setting)));
+                        notices.put("set/" + setting.key().label() + "/" + setting.generation(), describe(setting)));
         return notices;
     }
 
-    /** {@return the former URL, if this host is the one to tell it} That is not left to the host that made the change, unless it is alone. */
+    private static boolean isNewRemoteMember(Membership.Change change, Member member) {
+        long previousGeneration =
+                change.before().entry(member.name()).map(Member::generation).orElse(0L);
+        return change.news() && !member.name().equals(localName(change)) && member.generation() > previousGeneration;
+    }
+
+    /** Returns the previous alert URL, if it was replaced and this host is responsible for notifying it. */
     static Optional<ClusterSetting> replacedUrl(Membership.Change change) {
-        String self = change.running().getFirst();
-        return changedSettings(change)
-                .filter(setting -> setting.key() == SettingKey.ALERTS)
-                .filter(setting -> change.running().stream()
-                        .filter(host -> !host.equals(setting.setBy()))
-                        .min(String::compareTo)
-                        .orElse(self)
-                        .equals(self))
-                .findFirst()
-                .flatMap(_ -> change.before().setting(SettingKey.ALERTS));
+        boolean mustNotify = changedSettings(change)
+                .anyMatch(setting -> setting.key() == SettingKey.ALERTS && isNotifier(change, setting));
+        return mustNotify ? change.before().setting(SettingKey.ALERTS) : Optional.empty();
+    }
+
+    /** The first running host by name notifies. The host that made the change is skipped, unless it is alone. */
+    private static boolean isNotifier(Membership.Change change, ClusterSetting setting) {
+        String notifier = change.running().stream()
+                .filter(host -> !host.equals(setting.setBy()))
+                .min(String::compareTo)
+                .orElse(localName(change));
+        return notifier.equals(localName(change));
+    }
+
+    private static String localName(Membership.Change change) {
+        return change.running().getFirst();
     }
 
     private static Stream<ClusterSetting> changedSettings(Membership.Change change) {
-        return change.after().settings().stream()
-                .filter(setting -> change.news()
-                        && change.before()
-                                .setting(setting.key())
-                                .filter(old -> old.value().equals(setting.value()))
-                                .isEmpty());
+        if (!change.news()) {
+            return Stream.empty();
+        }
+        return change.after().settings().stream().filter(setting -> {
+            Optional<String> previousValue =
+                    change.before().setting(setting.key()).map(ClusterSetting::value);
+            return !previousValue.equals(Optional.of(setting.value()));
+        });
     }
 
-    private static String text(ClusterSetting setting) {
-        String what = switch (setting.key()) {
+    private static String describe(ClusterSetting setting) {
+        String summary = switch (setting.key()) {
             case POLICY -> "The healing policy is now " + setting.value();
             case WITNESSES -> "The witnesses have changed: " + setting.value();
             case ALERTS ->
@@ -91,6 +104,6 @@ public final class ChangeNotices {
                         ? "The alert URL was removed"
                         : "The alert URL has changed";
         };
-        return what + ". That was set on " + setting.setBy() + "." + IF_NOT_YOU;
+        return summary + ". That was set on " + setting.setBy() + "." + SECURITY_ADVICE;
     }
 }

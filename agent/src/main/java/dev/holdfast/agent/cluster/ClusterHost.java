@@ -39,33 +39,43 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connects the member list to this host's VRRP engine and configuration. */
+/**
+ * Keeps this host's VRRP engine in line with both its configuration file and the cluster's {@link MemberList},
+ * which contributes unicast peers, advert signing and service addresses. It also provides {@link PeerMessenger}
+ * with this host's own entry for that list.
+ */
 public final class ClusterHost implements PeerMessenger.ThisHost {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterHost.class);
     private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(5);
 
     private final VrrpEngineApi engine;
-    private final Supplier<Path> file;
+    private final Supplier<Path> configFile;
     private final Supplier<Optional<Reconciler>> healer;
-    private final AddressFollower addresses;
+    private final AddressFollower addressFollower;
     private final Membership membership;
     private HoldfastConfig config;
     private boolean maintenance;
-    private MemberList followed = MemberList.EMPTY;
-    private @Nullable EngineSpec running;
+    private MemberList appliedList = MemberList.EMPTY;
+    /** The VRRP setup in use, without service routers. It is null before the first apply and after {@link #stop}. */
+    private @Nullable EngineSpec appliedSpec;
 
-    /** @param file the configuration file */
+    /**
+     * Creates the host with an empty member list. The VRRP engine is not configured until {@link #apply}.
+     *
+     * @param configFile supplies the path of the configuration file
+     * @param healer supplies the Swarm reconciler, or empty while healing is disabled
+     */
     public ClusterHost(
             VrrpEngineApi engine,
             HoldfastConfig config,
-            Supplier<Path> file,
+            Supplier<Path> configFile,
             Supplier<Optional<Reconciler>> healer,
-            AddressFollower addresses,
+            AddressFollower addressFollower,
             Path stateDir) {
-        this.addresses = addresses;
+        this.addressFollower = addressFollower;
         this.engine = engine;
         this.config = config;
-        this.file = file;
+        this.configFile = configFile;
         this.healer = healer;
         this.membership = new Membership(() -> StateFolder.in(stateDir));
     }
@@ -74,106 +84,127 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
         return membership;
     }
 
-    /** Gives the engine a configuration, completed from the token and the member list. */
-    public synchronized void apply(HoldfastConfig next, Duration timeout) {
-        MemberList list = next.peers().isOn() ? membership.listFor(next.peers().secrets()) : MemberList.EMPTY;
-        EngineSpec spec = next.peers().isOn()
-                ? ClusterAdverts.engineSpec(next, list)
-                : next.vrrp().engineSpec();
-        List<InstanceSpec> ofServices =
-                next.swarm().enabled() ? ServiceRouters.of(spec.instances(), list.allowed()) : List.of();
-        EngineSpec all = new EngineSpec(
-                Stream.concat(spec.instances().stream(), ofServices.stream()).toList(),
+    /** Applies a configuration to the VRRP engine, after adding the signing keys, peers and service routers. */
+    public synchronized void apply(HoldfastConfig newConfig, Duration timeout) {
+        MemberList list =
+                newConfig.peers().isOn() ? membership.listFor(newConfig.peers().secrets()) : MemberList.EMPTY;
+        EngineSpec spec = newConfig.peers().isOn()
+                ? ClusterAdverts.engineSpec(newConfig, list)
+                : newConfig.vrrp().engineSpec();
+        List<InstanceSpec> serviceRouters =
+                newConfig.swarm().enabled() ? ServiceRouters.of(spec.instances(), list.allowed()) : List.of();
+        EngineSpec completeSpec = new EngineSpec(
+                Stream.concat(spec.instances().stream(), serviceRouters.stream())
+                        .toList(),
                 spec.groups(),
                 spec.startupDelay(),
                 spec.linkDelays());
-        VrrpEngineApi.await(engine.apply(all, trackedInstances(next)), timeout);
-        addresses.applied(next, ofServices, list.allowed());
-        config = next;
-        followed = list;
-        running = spec;
+        VrrpEngineApi.await(engine.apply(completeSpec, trackedInstances(newConfig)), timeout);
+        addressFollower.applied(newConfig, serviceRouters, list.allowed());
+        config = newConfig;
+        appliedList = list;
+        appliedSpec = spec;
     }
 
-    /** These wait for their trackers before they start. In maintenance all must, or an owner would take its address at once. */
-    private Set<String> trackedInstances(HoldfastConfig next) {
+    /**
+     * Returns the instances that must wait for tracker results before they start. In maintenance all of them wait,
+     * because an address owner (priority 255) would otherwise become MASTER immediately.
+     */
+    private Set<String> trackedInstances(HoldfastConfig newConfig) {
         return maintenance
-                ? next.vrrp().specs().stream().map(InstanceSpec::name).collect(Collectors.toSet())
-                : next.vrrp().trackedInstances();
+                ? newConfig.vrrp().specs().stream().map(InstanceSpec::name).collect(Collectors.toSet())
+                : newConfig.vrrp().trackedInstances();
     }
 
     /** Keeps all routers in FAULT, or lets them take part again, and records that in the member list. */
     synchronized void setMaintenance(boolean on) {
         maintenance = on;
-        addresses.setMaintenance(on);
+        addressFollower.setMaintenance(on);
         membership.setMaintenance(on);
-        if (!on && running != null) {
-            // After a hand-over, a router obeys any MASTER until its configuration is applied again.
+        if (!on && appliedSpec != null) {
+            // After a hand-over, a router does not preempt until its configuration is applied again.
             apply(config, ENGINE_TIMEOUT);
         }
     }
 
-    /** After this, a change of members no longer reaches the engine. */
+    /** Stops applying changes of the member list to the VRRP engine. */
     public synchronized void stop() {
-        running = null;
+        appliedSpec = null;
     }
 
     @Override
     public synchronized Member.Details follow(MemberList list) {
-        List<InterfaceInfo> cards = List.of();
+        List<InterfaceInfo> interfaces = List.of();
         try {
-            if (running != null
-                    && config.peers().isOn()
-                    && !list.equals(followed)
-                    && !(list.allowed().equals(followed.allowed())
-                            && ClusterAdverts.engineSpec(config, list).equals(running))) {
+            if (needsReconfiguration(list)) {
                 apply(config, ENGINE_TIMEOUT);
             }
-            followed = list;
-            Set<InetAddress> virtual =
-                    ClusterAdverts.virtualAddresses(config.vrrp().specs());
-            cards = NetworkScan.networkCards().stream()
-                    .map(card -> new InterfaceInfo(
-                            card.index(),
-                            card.name(),
-                            card.up(),
-                            card.carrier(),
-                            card.addresses().stream()
-                                    .filter(own -> !list.allows(own.address().toInetAddress()))
-                                    .filter(own ->
-                                            !virtual.contains(own.address().toInetAddress()))
-                                    .toList()))
-                    .toList();
-            addresses.setInterfaces(cards);
+            appliedList = list;
+            interfaces = scanInterfaces(list);
+            addressFollower.setInterfaces(interfaces);
         } catch (EngineException | IllegalArgumentException e) {
             LOG.warn("Peers: the adverts can't follow the list of members: {}", e.getMessage());
         }
-        List<InetAddress> more = new ArrayList<>();
-        healer.get()
-                .map(loop -> loop.world().engine().snapshot())
-                .map(seen -> Endpoint.parse(seen.nodeAddress(), Endpoint.SWARM_PORT))
-                .map(Endpoint::address)
-                .ifPresent(more::add);
-        // While an interface or Docker is down, the others must go on trying the addresses that they know.
-        Set<IpAddress> local = cards.stream()
-                .flatMap(card -> card.addresses().stream())
-                .map(VipAddress::address)
-                .collect(Collectors.toSet());
-        boolean complete = hasAddresses(cards);
-        list.entry(config.node()).stream()
-                .flatMap(own -> own.details().addresses().stream())
-                .map(IpAddress::parse)
-                .filter(address -> !complete || local.contains(address))
-                .forEach(address -> more.add(address.toInetAddress()));
-        return ClusterAdverts.describe(
-                config, cards, more, ClusterAdverts.signing(config.peers(), followed) != MemberList.Signing.OFF);
+        List<InetAddress> extraAddresses = new ArrayList<>();
+        swarmNodeAddress().ifPresent(extraAddresses::add);
+        extraAddresses.addAll(retainedAddresses(list, interfaces));
+        boolean signsAdverts = ClusterAdverts.signing(config.peers(), appliedList) != MemberList.Signing.OFF;
+        return ClusterAdverts.describe(config, interfaces, extraAddresses, signsAdverts);
     }
 
-    private boolean hasAddresses(List<InterfaceInfo> cards) {
+    private boolean needsReconfiguration(MemberList list) {
+        if (appliedSpec == null || !config.peers().isOn() || list.equals(appliedList)) {
+            return false;
+        }
+        return !list.allowed().equals(appliedList.allowed())
+                || !ClusterAdverts.engineSpec(config, list).equals(appliedSpec);
+    }
+
+    /** Lists this host's network interfaces, without the virtual addresses that it currently holds. */
+    private List<InterfaceInfo> scanInterfaces(MemberList list) {
+        Set<InetAddress> virtual = ClusterAdverts.virtualAddresses(config.vrrp().specs());
+        List<InterfaceInfo> interfaces = new ArrayList<>();
+        for (InterfaceInfo nic : NetworkScan.networkCards()) {
+            List<VipAddress> permanent = nic.addresses().stream()
+                    .filter(local -> !list.allows(local.address().toInetAddress()))
+                    .filter(local -> !virtual.contains(local.address().toInetAddress()))
+                    .toList();
+            interfaces.add(new InterfaceInfo(nic.index(), nic.name(), nic.up(), nic.carrier(), permanent));
+        }
+        return interfaces;
+    }
+
+    private Optional<InetAddress> swarmNodeAddress() {
+        return healer.get()
+                .map(reconciler -> reconciler.world().engine().snapshot())
+                .map(snapshot -> Endpoint.parse(snapshot.nodeAddress(), Endpoint.SWARM_PORT))
+                .map(Endpoint::address);
+    }
+
+    /**
+     * Returns the previously published addresses that this host still has. While a VRRP interface is down, all of them
+     * are retained, so that the other agents keep trying to connect.
+     */
+    private List<InetAddress> retainedAddresses(MemberList list, List<InterfaceInfo> interfaces) {
+        Set<IpAddress> current = interfaces.stream()
+                .flatMap(nic -> nic.addresses().stream())
+                .map(VipAddress::address)
+                .collect(Collectors.toSet());
+        boolean retainAll = !areVrrpInterfacesUp(interfaces);
+        return list.entry(config.node()).stream()
+                .flatMap(entry -> entry.details().addresses().stream())
+                .map(IpAddress::parse)
+                .filter(address -> retainAll || current.contains(address))
+                .map(IpAddress::toInetAddress)
+                .toList();
+    }
+
+    private boolean areVrrpInterfacesUp(List<InterfaceInfo> interfaces) {
         return config.vrrp().specs().stream()
-                .allMatch(spec -> cards.stream()
-                        .filter(card -> card.carrier() && card.name().equals(spec.interfaceName()))
-                        .flatMap(card -> card.addresses().stream())
-                        .anyMatch(own -> own.address().family() == spec.family()));
+                .allMatch(spec -> interfaces.stream()
+                        .filter(nic -> nic.carrier() && nic.name().equals(spec.interfaceName()))
+                        .flatMap(nic -> nic.addresses().stream())
+                        .anyMatch(local -> local.address().family() == spec.family()));
     }
 
     @Override
@@ -183,7 +214,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
 
     @Override
     public Set<InetAddress> masters() {
-        return heard(instance -> instance.masterAddress().filter(_ -> instance.state() == VrrpState.BACKUP));
+        return advertSenders(instance -> instance.masterAddress().filter(_ -> instance.state() == VrrpState.BACKUP));
     }
 
     @Override
@@ -192,11 +223,11 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
                 .filter(spec -> spec.hmac().isPresent())
                 .map(InstanceSpec::name)
                 .collect(Collectors.toSet());
-        return heard(instance -> instance.lastSigner()
+        return advertSenders(instance -> instance.lastSigner()
                 .filter(_ -> !withOwnKeys.contains(instance.spec().name())));
     }
 
-    private Set<InetAddress> heard(Function<InstanceStatus, Optional<IpAddress>> sender) {
+    private Set<InetAddress> advertSenders(Function<InstanceStatus, Optional<IpAddress>> sender) {
         try {
             return VrrpEngineApi.await(engine.status(), ENGINE_TIMEOUT).stream()
                     .filter(instance -> !ServiceRouters.isOne(instance.spec().name()))
@@ -204,7 +235,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
                             .map(host -> onLink(host, instance.spec().interfaceName())))
                     .collect(Collectors.toSet());
         } catch (EngineException | IllegalArgumentException e) {
-            // The engine stops, or the interface has just gone. The channel must go on.
+            // The VRRP engine is stopping, or the interface has just disappeared. Neither may stop the peer channel.
             return Set.of();
         }
     }
@@ -216,9 +247,10 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
 
     @Override
     public SharedSettings settings() throws ConfigException {
-        return SharedSettings.read(file.get());
+        return SharedSettings.read(configFile.get());
     }
 
+    /** Converts an address, and adds the interface as its scope if it is an IPv6 link-local address. */
     public static InetAddress onLink(IpAddress address, String interfaceName) {
         InetAddress plain = address.toInetAddress();
         return plain instanceof Inet6Address && plain.isLinkLocalAddress()

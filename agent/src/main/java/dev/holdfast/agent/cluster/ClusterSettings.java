@@ -15,62 +15,70 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the cluster's settings to healing and alerts, and carries out {@code holdfast set} and {@code get}. Thread-safe. */
+/**
+ * Implements {@code holdfast set} and {@code holdfast get}. The healing policy, the witnesses and the alert URL
+ * are shared by all hosts through the {@link MemberList}, but a host's configuration file can override them.
+ * This class combines both sources into {@link EffectiveSettings} and passes each change on. It is thread-safe.
+ */
 public final class ClusterSettings {
+    private static final int FINGERPRINT_LENGTH = 6;
     private final Membership membership;
     private final PeerChannelWiring peers;
-    private final Consumer<EffectiveSettings> target;
-    private volatile HoldfastConfig file;
+    private final Consumer<EffectiveSettings> listener;
+    private volatile HoldfastConfig config;
 
-    /** Null before the start and after the stop. */
+    /** The settings in use. The field is null before the first {@link #apply} and after {@link #stop}. */
     private @Nullable EffectiveSettings applied;
 
     /** The arguments of {@code holdfast set}. */
     public record Request(SettingKey key, String value) {}
 
-    /** @param target receives the settings whenever they change */
+    /** Creates the settings. The listener receives them at each {@link #apply}, and whenever they change. */
     public ClusterSettings(
-            HoldfastConfig file, Membership membership, PeerChannelWiring peers, Consumer<EffectiveSettings> target) {
-        this.file = file;
+            HoldfastConfig config,
+            Membership membership,
+            PeerChannelWiring peers,
+            Consumer<EffectiveSettings> listener) {
+        this.config = config;
         this.membership = membership;
         this.peers = peers;
-        this.target = target;
+        this.listener = listener;
     }
 
-    /** Takes a new configuration, at the start and at each reload. */
+    /** Applies a new configuration file, at startup and at each reload. */
     public synchronized void apply(HoldfastConfig next) {
-        file = next;
-        applied = EffectiveSettings.of(next, cluster());
-        target.accept(applied);
+        config = next;
+        applied = EffectiveSettings.of(next, memberList());
+        listener.accept(applied);
     }
 
-    /** Applies what has changed in the cluster's settings. */
+    /** Notifies the listener if a change of the member list has changed the effective settings. */
     public synchronized void refresh() {
-        if (applied != null && !applied.equals(EffectiveSettings.of(file, cluster()))) {
-            apply(file);
+        if (applied != null && !applied.equals(EffectiveSettings.of(config, memberList()))) {
+            apply(config);
         }
     }
 
-    /** After this, a change no longer reaches healing and alerts. */
+    /** Makes {@link #refresh} ignore further changes. */
     public synchronized void stop() {
         applied = null;
     }
 
-    private MemberList cluster() {
-        return file.peers().isOn() ? membership.listFor(file.peers().secrets()) : MemberList.EMPTY;
+    private MemberList memberList() {
+        return config.peers().isOn() ? membership.listFor(config.peers().secrets()) : MemberList.EMPTY;
     }
 
     /** Changes a setting on all hosts. */
     public void set(Request request) throws ControlException {
         SettingKey key = request.key();
-        if (!file.peers().isOn()) {
+        if (!config.peers().isOn()) {
             throw new ControlException(
                     "no-token: this host shares nothing with others yet. Run sudo holdfast token first, or set holdfast."
                             + key.path() + " in its file");
         }
         String value;
         try {
-            value = EffectiveSettings.of(file, cluster())
+            value = EffectiveSettings.of(config, memberList())
                     .with(key, request.value())
                     .value(key);
         } catch (IllegalArgumentException e) {
@@ -85,40 +93,44 @@ public final class ClusterSettings {
         peers.announceMembers();
     }
 
-    /** {@return the settings in use, with the alert URL itself, so only for root} */
+    /** Returns the effective settings. They include the secret alert URL, so only root may see them. */
     public List<SettingStatus> values() {
         // This takes no lock, so that the status never waits for the disk.
-        MemberList cluster = file.peers().isOn() ? membership.list() : MemberList.EMPTY;
-        EffectiveSettings used = EffectiveSettings.of(file, cluster);
+        MemberList list = config.peers().isOn() ? membership.list() : MemberList.EMPTY;
+        EffectiveSettings effective = EffectiveSettings.of(config, list);
         return Stream.of(SettingKey.values())
-                .map(key -> new SettingStatus(
-                        key,
-                        used.value(key),
-                        used.local().overridden().contains(key),
-                        cluster.setting(key)
-                                .filter(shared -> !shared.value().equals(used.value(key)))
-                                .isPresent()))
+                .map(key -> {
+                    String value = effective.value(key);
+                    boolean setInFile = effective.local().overridden().contains(key);
+                    boolean differsFromCluster = list.setting(key)
+                            .filter(shared -> !shared.value().equals(value))
+                            .isPresent();
+                    return new SettingStatus(key, value, setInFile, differsFromCluster);
+                })
                 .toList();
     }
 
-    /** {@return the settings in use, for the public status} */
+    /** Returns the effective settings without secrets, for the public status. */
     public List<SettingStatus> status() {
         return values().stream()
                 .flatMap(setting -> withoutSecret(setting).stream())
                 .toList();
     }
 
-    /** The fingerprint is salted with the token, so that nobody can test guesses. While the token is being changed, hosts cannot compare it. */
+    /**
+     * Replaces the alert URL with a fingerprint that hosts can compare. The fingerprint is salted with the token, so
+     * that nobody can test guesses. It is omitted during a token rotation, when hosts would use different salts.
+     */
     private Optional<SettingStatus> withoutSecret(SettingStatus setting) {
         if (setting.key() != SettingKey.ALERTS) {
             return Optional.of(setting);
         }
-        List<ClusterSecret> tokens = file.peers().secrets();
+        List<ClusterSecret> tokens = config.peers().secrets();
         if (tokens.size() != 1 || setting.value().equals(EffectiveSettings.OFF)) {
             return Optional.empty();
         }
         String fingerprint = StateFolder.checksum(tokens.getFirst().token() + setting.value())
-                .substring(0, 6);
+                .substring(0, FINGERPRINT_LENGTH);
         return Optional.of(new SettingStatus(
                 SettingKey.ALERTS, "URL #" + fingerprint, setting.inFile(), setting.overridesCluster()));
     }

@@ -14,10 +14,13 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes this host out of service and back. A marker file in the state folder carries the state across a reboot. */
+/**
+ * Implements {@code holdfast maintenance on|off}. A host in maintenance hands its virtual addresses over and
+ * keeps its VRRP instances in FAULT. A marker file in the state folder preserves the mode across a reboot.
+ */
 public final class Maintenance {
     private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
-    private static final String FILE = "maintenance";
+    private static final String MARKER_FILE = "maintenance";
 
     private final Path stateDir;
     private final ClusterHost host;
@@ -28,7 +31,8 @@ public final class Maintenance {
     /**
      * The arguments of {@code holdfast maintenance}.
      *
-     * @param force gives the addresses up even if no other host takes them
+     * @param on whether to enter or to leave maintenance
+     * @param force whether to release the addresses even if no other host takes them over
      */
     public record Request(boolean on, boolean force) {}
 
@@ -38,7 +42,7 @@ public final class Maintenance {
         this.host = host;
         this.engine = engine;
         this.peers = peers;
-        if (Files.exists(stateDir.resolve(FILE))) {
+        if (Files.exists(stateDir.resolve(MARKER_FILE))) {
             apply(true);
         }
     }
@@ -47,14 +51,16 @@ public final class Maintenance {
         return on;
     }
 
-    /** Changes the state, and tells the other hosts before it returns, because a shutdown may follow at once. */
+    /**
+     * Enters or leaves maintenance. The other hosts are notified before this returns, because a shutdown may follow.
+     */
     public synchronized void set(Request request) throws ControlException {
         try {
             if (request.on()) {
                 handOver(request.force());
-                StateFolder.in(stateDir).replace(FILE, new byte[0]);
+                StateFolder.in(stateDir).replace(MARKER_FILE, new byte[0]);
             } else {
-                StateFolder.in(stateDir).delete(FILE);
+                StateFolder.in(stateDir).delete(MARKER_FILE);
                 peers.announceBackInService();
             }
         } catch (IOException e) {
@@ -65,20 +71,20 @@ public final class Maintenance {
     }
 
     private void handOver(boolean force) throws ControlException {
-        List<String> kept = engine.handOver(Optional.empty()).join().stream()
+        List<String> stillMaster = engine.handOver(Optional.empty()).join().stream()
                 .filter(result -> result.state() == VrrpState.MASTER)
                 .map(HandOverResult::instance)
                 .toList();
-        if (!kept.isEmpty() && !force) {
-            throw new ControlException("nobody-takes-over: no other host took over " + Layout.and(kept)
+        if (!stillMaster.isEmpty() && !force) {
+            throw new ControlException("nobody-takes-over: no other host took over " + Layout.and(stillMaster)
                     + ", so this host stays in service. With --force, clients get no answer there");
         }
         peers.announceHandOver();
     }
 
-    private void apply(boolean wanted) {
-        on = wanted;
-        LOG.info("Maintenance is {}", wanted ? "on" : "off");
-        host.setMaintenance(wanted);
+    private void apply(boolean enabled) {
+        on = enabled;
+        LOG.info("Maintenance is {}", enabled ? "on" : "off");
+        host.setMaintenance(enabled);
     }
 }

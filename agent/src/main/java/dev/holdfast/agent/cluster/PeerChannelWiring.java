@@ -27,52 +27,58 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Connects the channel between agents to this agent's state and configuration. */
+/**
+ * Builds the {@link PeerMessenger} from the agent's other components, and is the facade through which they reach
+ * the other agents.
+ */
 public final class PeerChannelWiring implements AutoCloseable {
-    private final SwarmAddresses nodes = new SwarmAddresses();
-    private final BooleanSupplier master;
+    private final SwarmAddresses swarmAddresses = new SwarmAddresses();
+    private final BooleanSupplier isMaster;
     private final Supplier<Optional<Reconciler>> healer;
     private final PeerMessenger messenger;
     private final Membership membership;
-    private volatile String node = "";
+    private volatile String localName = "";
     private volatile Serving published = Serving.NONE;
 
     /**
-     * Closed until the first {@link #apply}.
+     * Creates the messenger. Its channel stays closed until the first {@link #apply}.
      *
-     * @param master whether this host is MASTER of anything
-     * @param healer empty while the Swarm is not watched
-     * @param others answers requests about the Swarm, for the status and for test packets
-     * @param host has the member list
+     * @param isMaster supplies whether this host is MASTER of any VRRP instance
+     * @param healer supplies the Swarm reconciler, or empty while healing is disabled
+     * @param requestHandler handles requests about the Swarm, the status and test packets
+     * @param host provides the member list
      */
     public PeerChannelWiring(
-            BooleanSupplier master,
+            BooleanSupplier isMaster,
             Supplier<Optional<Reconciler>> healer,
-            PeerRequestHandler others,
+            PeerRequestHandler requestHandler,
             ClusterHost host) {
         this.membership = host.membership();
-        this.master = master;
+        this.isMaster = isMaster;
         this.healer = healer;
 
         this.messenger = new PeerMessenger(
                 new PeerRequestRouter(
-                        this::report, () -> SwarmAddresses.managers(world()), new TcpManagerProbe(), others),
-                this::report,
+                        this::localReport,
+                        () -> SwarmAddresses.managers(world()),
+                        new TcpManagerProbe(),
+                        requestHandler),
+                this::localReport,
                 LocalAddresses.ofThisHost()::current,
-                () -> nodes.of(world()),
+                () -> swarmAddresses.of(world()),
                 membership,
                 host);
     }
 
     /** Applies the configuration to the channel. */
     public void apply(HoldfastConfig config) {
-        node = config.node();
+        localName = config.node();
         List<InstanceSpec> specs =
                 config.vrrp().instances().stream().map(InstanceConfig::spec).toList();
         messenger.apply(config.node(), config.peers(), unicastPeers(specs), ClusterAdverts.virtualAddresses(specs));
     }
 
-    /** The other agents, for healing. */
+    /** Returns the interface for sending requests to the other agents. */
     public Peers peers() {
         return messenger;
     }
@@ -87,7 +93,10 @@ public final class PeerChannelWiring implements AutoCloseable {
         messenger.announceBackInService();
     }
 
-    /** Tells the other agents of a change at once, because clients wait until the address has moved. */
+    /**
+     * Sends this agent's report immediately if its serving state has changed. A virtual address may have to move,
+     * and its clients get no service until then.
+     */
     public void publish(Serving current) {
         if (!current.equals(published)) {
             published = current;
@@ -95,7 +104,7 @@ public final class PeerChannelWiring implements AutoCloseable {
         }
     }
 
-    /** Tells the other agents of a change at once; see {@link PeerMessenger#announceMembers}. */
+    /** Sends the member list to the other agents now; see {@link PeerMessenger#announceMembers}. */
     public void announceMembers() {
         messenger.announceMembers();
     }
@@ -108,9 +117,9 @@ public final class PeerChannelWiring implements AutoCloseable {
         return healer.get().map(Reconciler::world);
     }
 
-    private AgentReport report() {
-        return world().map(world -> OwnReport.of(node, world))
-                .orElseGet(() -> OwnReport.withoutSwarm(node, master.getAsBoolean()));
+    private AgentReport localReport() {
+        return world().map(world -> OwnReport.of(localName, world))
+                .orElseGet(() -> OwnReport.withoutSwarm(localName, isMaster.getAsBoolean()));
     }
 
     private static List<InetAddress> unicastPeers(List<InstanceSpec> specs) {
@@ -124,7 +133,11 @@ public final class PeerChannelWiring implements AutoCloseable {
                 .toList();
     }
 
-    /** The member list, for the commands that change it. */
+    /**
+     * Returns the member list for a command that changes it.
+     *
+     * @throws ControlException if this host has no cluster token
+     */
     public Membership membership() throws ControlException {
         if (messenger.isOff()) {
             throw new ControlException(

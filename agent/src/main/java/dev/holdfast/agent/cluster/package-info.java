@@ -1,4 +1,7 @@
-/** Makes this host a member of its cluster: opens the channel and answers for the host. */
+/**
+ * Applies the state that a cluster's hosts share to this host: members, settings, service addresses and
+ * maintenance mode.
+ */
 @NullMarked
 package dev.holdfast.agent.cluster;
 

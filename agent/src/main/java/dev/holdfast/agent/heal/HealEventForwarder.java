@@ -8,28 +8,33 @@ import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.loop.HealListener;
 import java.util.function.Consumer;
 
-/** Passes Swarm snapshots to the trackers, and tells the addresses where their services are. */
+/**
+ * Forwards the results of each reconciliation round to the VRRP side of the agent: the Swarm's state to the
+ * health trackers, and the ratings of service addresses to the given consumer.
+ */
 public final class HealEventForwarder implements HealListener {
 
-    private final LatestSwarmSnapshot polls;
+    private final LatestSwarmSnapshot latestSnapshot;
 
-    private final Consumer<Following> addresses;
+    private final Consumer<Following> addressListener;
 
-    public HealEventForwarder(LatestSwarmSnapshot polls, Consumer<Following> addresses) {
-        this.addresses = addresses;
-        this.polls = polls;
+    public HealEventForwarder(LatestSwarmSnapshot latestSnapshot, Consumer<Following> addressListener) {
+        this.addressListener = addressListener;
+        this.latestSnapshot = latestSnapshot;
     }
 
     @Override
     public void followed(Following latest) {
-        addresses.accept(latest);
+        addressListener.accept(latest);
     }
 
     @Override
     public void round(Round round) {
-        SwarmSnapshot seen = round.world().engine().snapshot();
-        if (seen != null && !Recovery.keepsAddress(round.world())) {
-            polls.polled(seen, round.world().memory().everInSwarm());
+        SwarmSnapshot snapshot = round.world().engine().snapshot();
+        // While this host recovers from a force, Docker is disrupted on purpose. Hide that from the trackers, so that
+        // the host keeps its virtual address.
+        if (snapshot != null && !Recovery.keepsAddress(round.world())) {
+            latestSnapshot.polled(snapshot, round.world().memory().everInSwarm());
         }
     }
 }

@@ -28,13 +28,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Both ends of the process that runs a {@link PinWatchdog}. It writes one byte when it is ready, and then reads its pins as JSON. If its
- * input ends without any, so does it.
+ * Runs a {@link PinWatchdog} in a child JVM. After {@code docker swarm init --force-new-cluster}, services must
+ * be pinned to the nodes that hold their data before Swarm reschedules them. The child process adds these
+ * placement constraints even if the agent crashes during the force.
+ *
+ * <p>{@link #main} is the child's side, and an instance is the agent's handle. The child writes one byte when it
+ * is ready and then reads the pins as JSON from stdin. It exits if stdin closes without any input.
  */
 final class PinWatchdogProcess implements HostGateway.Watchdog {
 
-    private static final Duration READY_WITHIN = Duration.ofMinutes(1);
-    private static final int READY = 0;
+    private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
+    private static final int READY_BYTE = 0;
 
     private final Process process;
     private boolean armed;
@@ -43,7 +47,7 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
         this.process = process;
     }
 
-    /** @param args the engine's URI */
+    /** Runs the child process. The only argument is the URI of the Docker daemon. */
     static void main(String[] args) throws IOException, InterruptedException {
         EngineClient docker = new EngineClient(URI.create(args[0]));
         PinWatchdog watchdog = new PinWatchdog(
@@ -53,7 +57,7 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
                 Threads.of(Executors.newVirtualThreadPerTaskExecutor()));
         ObjectReader reader = new ObjectMapper().readerForListOf(Call.Tie.class);
         watchdog.warmUp();
-        System.out.write(READY);
+        System.out.write(READY_BYTE);
         System.out.flush();
         byte[] pins = System.in.readAllBytes();
         if (pins.length > 0) {
@@ -62,11 +66,12 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
         LogSetup.flush();
     }
 
+    /** Starts the child process. */
     static PinWatchdogProcess start(URI dockerHost) throws IOException {
-        // The agent's own Java and options, with its start cache.
+        // Reuse the agent's own java command and JVM options, including its AOT cache.
         List<String> command = Arrays.stream(
                         Files.readString(Path.of("/proc/self/cmdline")).split("\0"))
-                .takeWhile(word -> !word.equals("dev.holdfast.agent.Main"))
+                .takeWhile(argument -> !argument.equals("dev.holdfast.agent.Main"))
                 .collect(Collectors.toCollection(ArrayList::new));
         command.addAll(List.of(PinWatchdogProcess.class.getName(), dockerHost.toString()));
         return new PinWatchdogProcess(Detached.process(command)
@@ -76,18 +81,18 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
 
     @Override
     public void awaitReady() throws IOException {
-        CompletableFuture<Void> limit = CompletableFuture.runAsync(
+        CompletableFuture<Void> killTimer = CompletableFuture.runAsync(
                 process::destroyForcibly,
-                CompletableFuture.delayedExecutor(READY_WITHIN.toSeconds(), TimeUnit.SECONDS));
+                CompletableFuture.delayedExecutor(READY_TIMEOUT.toSeconds(), TimeUnit.SECONDS));
         try {
-            // Java itself may print something first.
-            for (int read; (read = process.getInputStream().read()) != READY; ) {
+            // Skip any warnings that the JVM prints before the ready byte.
+            for (int read; (read = process.getInputStream().read()) != READY_BYTE; ) {
                 if (read < 0) {
                     throw new IOException("it ended, or was not ready within a minute; is the memory full?");
                 }
             }
         } finally {
-            limit.cancel(false);
+            killTimer.cancel(false);
         }
     }
 

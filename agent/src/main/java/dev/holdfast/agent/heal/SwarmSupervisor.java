@@ -46,7 +46,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the healer. Replaces it when a reload names another Docker engine, and stops it when it disables the Swarm. */
+/**
+ * Manages the lifecycle of the {@link SwarmHealer}, and wires it to Docker and to this host. A reload
+ * reconfigures the healer, restarts it if the Docker daemon's address has changed, or stops it if Swarm support
+ * was disabled.
+ */
 public final class SwarmSupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmSupervisor.class);
 
@@ -54,25 +58,25 @@ public final class SwarmSupervisor implements AutoCloseable {
     private final MasterStateTracker mastership;
     private final HealListener listener;
     private final Supplier<Peers> peers;
-    private final Supplier<List<InetAddress>> rivals;
+    private final Supplier<List<InetAddress>> competingMasters;
     private volatile @Nullable Running running;
 
     private record Running(URI dockerHost, SwarmHealer healer) {}
 
     /**
-     * Watches nothing until the first {@link #apply}.
+     * Creates a supervisor that is idle until the first {@link #apply}.
      *
-     * @param listener hears what the loop finds and does
-     * @param peers the other agents; called each time the healer starts
-     * @param rivals the routers that advertise although this host is MASTER
+     * @param listener receives the results of each reconciliation round
+     * @param peers supplies access to the other agents each time the healer starts
+     * @param competingMasters supplies the addresses of other routers that send VRRP adverts while this host is MASTER
      */
     public SwarmSupervisor(
             Path stateDir,
             MasterStateTracker mastership,
             HealListener listener,
             Supplier<Peers> peers,
-            Supplier<List<InetAddress>> rivals) {
-        this.rivals = rivals;
+            Supplier<List<InetAddress>> competingMasters) {
+        this.competingMasters = competingMasters;
         this.stateDir = stateDir;
         this.mastership = mastership;
         this.listener = listener;
@@ -80,39 +84,40 @@ public final class SwarmSupervisor implements AutoCloseable {
     }
 
     /** Starts, reconfigures or stops the healer to match the configuration. */
-    public synchronized void apply(SwarmConfig wanted) {
-        Running now = running;
-        if (now != null && now.dockerHost().equals(wanted.dockerHost()) && wanted.enabled()) {
-            now.healer().loop().tell(new Observation.Configured(wanted));
+    public synchronized void apply(SwarmConfig config) {
+        Running current = running;
+        if (current != null && current.dockerHost().equals(config.dockerHost()) && config.enabled()) {
+            current.healer().loop().tell(new Observation.Configured(config));
             return;
         }
         close();
-        if (wanted.enabled()) {
-            start(Settings.of(wanted));
+        if (config.enabled()) {
+            start(Settings.of(config));
         }
     }
 
     private void start(Settings settings) {
         EngineClient docker = new EngineClient(settings.swarm().dockerHost());
-        StaleLeaderDetector heartbeats =
+        StaleLeaderDetector staleLeaderDetector =
                 new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
-        SwarmHealer healer = new SwarmHealer(settings, threads -> ports(docker, heartbeats, threads), listener);
-        Reconciler loop = healer.loop();
+        SwarmHealer healer =
+                new SwarmHealer(settings, threads -> createPorts(docker, staleLeaderDetector, threads), listener);
+        Reconciler reconciler = healer.loop();
         running = new Running(settings.swarm().dockerHost(), healer);
-        mastership.setListener(master -> loop.tell(new Observation.Mastership(master)));
+        mastership.setListener(master -> reconciler.tell(new Observation.Mastership(master)));
         healer.follow(new DockerEvents(docker));
     }
 
-    private Ports ports(EngineClient docker, StaleLeaderDetector heartbeats, Threads threads) {
+    private Ports createPorts(EngineClient docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
         StateFolder folder = StateFolder.in(stateDir);
         LocalAddresses addresses = LocalAddresses.ofThisHost();
-        DockerSwarmGateway engine = new DockerSwarmGateway(docker, heartbeats);
+        DockerSwarmGateway swarmGateway = new DockerSwarmGateway(docker, staleLeaderDetector);
         return new Ports(
-                engine,
+                swarmGateway,
                 new DockerServiceGateway(docker),
-                new DockerSwarmAdministration(docker, engine),
+                new DockerSwarmAdministration(docker, swarmGateway),
                 new ThisHost(docker.dockerHost()),
-                new TcpManagerProbe(hostAnswers(), rivals),
+                new TcpManagerProbe(hostReachability(), competingMasters),
                 new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),
                 addresses,
                 HostUptime.ofThisHost(),
@@ -123,26 +128,30 @@ public final class SwarmSupervisor implements AutoCloseable {
                 threads);
     }
 
-    /** {@return a test whether a manager's host answers ARP or ping} */
-    private static Predicate<InetAddress> hostAnswers() {
-        WitnessProbe hosts = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::managerAnswers);
-        return host -> hosts.ask(new Witness.Host(host), null).outcome() == Witness.Outcome.ANSWERED;
+    /** Returns a predicate that tests whether a manager's host responds to ARP or ping. */
+    private static Predicate<InetAddress> hostReachability() {
+        WitnessProbe probe = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::managerAnswers);
+        return host -> probe.ask(new Witness.Host(host), null).outcome() == Witness.Outcome.ANSWERED;
     }
 
-    /** The loop of healing; empty if the Swarm is not watched. */
+    /** Returns the running reconciler, or empty if Swarm support is disabled. */
     public Optional<Reconciler> healer() {
-        return Optional.ofNullable(running).map(now -> now.healer().loop());
+        return Optional.ofNullable(running).map(current -> current.healer().loop());
     }
 
-    /** The state and plan of healing; empty if the Swarm is not watched. */
+    /** Returns the latest reconciliation round and the healer's counters, or empty if Swarm support is disabled. */
     public Optional<AgentStatus.Healing> status() {
-        return Optional.ofNullable(running).map(now -> {
-            Reconciler loop = now.healer().loop();
-            return new AgentStatus.Healing(loop.round(), loop.journal().counts(), loop.refusals());
+        return Optional.ofNullable(running).map(current -> {
+            Reconciler reconciler = current.healer().loop();
+            return new AgentStatus.Healing(
+                    reconciler.round(), reconciler.journal().counts(), reconciler.refusals());
         });
     }
 
-    /** Whether nothing suggests that this host has Docker: no socket, no other engine configured, and never a Swarm. */
+    /**
+     * Returns whether Docker seems not to be installed: the default socket is configured but missing, and this host
+     * has never been in a Swarm.
+     */
     public boolean isWithoutDocker() {
         return healer().map(Reconciler::world)
                         .filter(world -> !world.memory().everInSwarm()
@@ -153,20 +162,20 @@ public final class SwarmSupervisor implements AutoCloseable {
 
     /** Answers another agent's request about the Swarm. */
     public PeerReply answer(String from, PeerRequest request) {
-        Running now = running;
-        if (now == null) {
+        Running current = running;
+        if (current == null) {
             return PeerReply.refused(Reason.DISABLED, "the Swarm is not watched");
         }
-        return now.healer().loop().answer(from, request);
+        return current.healer().loop().answer(from, request);
     }
 
     @Override
     public synchronized void close() {
         mastership.removeListener();
-        Running now = running;
+        Running current = running;
         running = null;
-        if (now != null) {
-            now.healer().close();
+        if (current != null) {
+            current.healer().close();
         }
     }
 

@@ -27,12 +27,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The kernel and the commands of this host, for healing. */
+/**
+ * Carries out the healing operations that go to the operating system instead of Docker's API: restarting the
+ * Docker daemon, resetting stalled TCP connections, removing network links, and starting the
+ * {@link PinWatchdogProcess}.
+ */
 public final class ThisHost implements HostGateway {
 
     private static final Logger LOG = LoggerFactory.getLogger(ThisHost.class);
 
-    /** A restarting Docker engine waits up to 10 s for each container, in parallel. */
+    /** The timeout for restarting Docker, which waits up to 10 s for its containers to stop. */
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
 
     private final URI dockerHost;
@@ -44,7 +48,7 @@ public final class ThisHost implements HostGateway {
 
     @Override
     public Watchdog startPinWatchdog() throws IOException {
-        // That of a force which has failed still waits.
+        // The watchdog of an earlier, failed attempt may still be running.
         if (watchdog != null) {
             watchdog.end();
         }
@@ -64,19 +68,19 @@ public final class ThisHost implements HostGateway {
                     new Command(command),
                     Optional.empty(),
                     ScriptWritePolicy.GROUP,
-                    false,
+                    /* mayForce= */ false,
                     COMMAND_TIMEOUT,
                     result::set);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         ScriptResult outcome = result.get();
-        boolean ran = !(outcome instanceof ScriptResult.NotStarted || outcome instanceof ScriptResult.Unsafe);
-        return outcome.success()
-                ? new ApiReply.Ok<>(command + " succeeded")
-                : new ApiReply.Failed<>(
-                        ran ? ConnectionFault.NO_ANSWER : ConnectionFault.NOT_RUNNING,
-                        command + ": " + outcome.explain());
+        if (outcome.success()) {
+            return new ApiReply.Ok<>(command + " succeeded");
+        }
+        boolean neverStarted = outcome instanceof ScriptResult.NotStarted || outcome instanceof ScriptResult.Unsafe;
+        ConnectionFault fault = neverStarted ? ConnectionFault.NOT_RUNNING : ConnectionFault.NO_ANSWER;
+        return new ApiReply.Failed<>(fault, command + ": " + outcome.explain());
     }
 
     @Override

@@ -1,4 +1,7 @@
-/** Starts, reloads and stops healing, and gives it what it needs of this host. */
+/**
+ * Embeds the swarm-heal module in the agent: starts, reconfigures and stops the healer, and implements its
+ * access to the operating system.
+ */
 @NullMarked
 package dev.holdfast.agent.heal;
 

@@ -15,39 +15,47 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The defence against DNS rebinding. A web site can point its own name at this host, and then read the answers through a
- * visitor's browser. The Host header still has that name. So only names that no web site can have are served.
+ * Protects the HTTP server against DNS rebinding. In that attack, a web site points its own domain at this host
+ * and reads the responses through a visitor's browser. The Host header then still carries the attacker's domain,
+ * so the server accepts only IP addresses, private names and this host's own names.
  *
- * @param names this host's own and the configured ones, in lower case
+ * @param names this host's own names and the configured names, in lower case
  */
 record AllowedHosts(Set<String> names) {
     /** Domains that nobody can register. */
     private static final List<String> PRIVATE_DOMAINS =
             List.of(".localhost", ".localdomain", ".local", ".lan", ".home", ".home.arpa", ".internal");
 
-    private static final Pattern ROOT_AND_PORT = Pattern.compile("\\.?(:\\d*)?$");
+    private static final Pattern TRAILING_DOT_AND_PORT = Pattern.compile("\\.?(:\\d*)?$");
     private static final int MAX_FILE_BYTES = 16 * 1024;
 
-    /** Asks no name server: its answer may be the attacker's. */
+    /**
+     * Collects this host's names from local files. DNS is not queried, because an attacker may control its answers.
+     */
     static AllowedHosts ofThisHost(List<String> configured) {
-        return of(configured, read("/proc/sys/kernel/hostname"), read("/etc/hosts"), read("/etc/resolv.conf"));
+        return of(
+                configured,
+                readOrEmpty("/proc/sys/kernel/hostname"),
+                readOrEmpty("/etc/hosts"),
+                readOrEmpty("/etc/resolv.conf"));
     }
 
-    /** The host's own names are its host name, also in each search domain, and its aliases in the hosts file. */
+    /**
+     * Allows the configured names, the host name alone and in each search domain, and its aliases in the hosts file.
+     */
     static AllowedHosts of(List<String> configured, String hostName, String hostsFile, String resolvConf) {
-        String own = normal(hostName.strip());
-        return new AllowedHosts(Stream.of(
-                        configured.stream(),
-                        Stream.of(own),
-                        linesWith(own, hostsFile),
-                        Stream.concat(linesWith("search", resolvConf), linesWith("domain", resolvConf))
-                                .map(domain -> own + "." + domain))
-                .flatMap(each -> each.map(AllowedHosts::normal))
+        String localName = normalize(hostName.strip());
+        Stream<String> aliases = valuesOfLinesWith(localName, hostsFile);
+        Stream<String> qualifiedNames = Stream.concat(
+                        valuesOfLinesWith("search", resolvConf), valuesOfLinesWith("domain", resolvConf))
+                .map(domain -> localName + "." + domain);
+        return new AllowedHosts(Stream.of(configured.stream(), Stream.of(localName), aliases, qualifiedNames)
+                .flatMap(source -> source.map(AllowedHosts::normalize))
                 .collect(Collectors.toUnmodifiableSet()));
     }
 
-    /** {@return all words but the first of each line that has this word} */
-    private static Stream<String> linesWith(String word, String file) {
+    /** Finds the lines that contain a word, and returns their fields after the first. Comments are ignored. */
+    private static Stream<String> valuesOfLinesWith(String word, String file) {
         return file.toLowerCase(Locale.ROOT)
                 .lines()
                 .filter(line -> line.contains(word))
@@ -56,7 +64,7 @@ record AllowedHosts(Set<String> names) {
                 .flatMap(words -> words.stream().skip(1));
     }
 
-    private static String read(String file) {
+    private static String readOrEmpty(String file) {
         try (InputStream in = Files.newInputStream(Path.of(file))) {
             return new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.ISO_8859_1);
         } catch (IOException e) {
@@ -64,19 +72,22 @@ record AllowedHosts(Set<String> names) {
         }
     }
 
-    private static String normal(String host) {
-        return ROOT_AND_PORT.matcher(host).replaceFirst("").toLowerCase(Locale.ROOT);
+    private static String normalize(String host) {
+        return TRAILING_DOT_AND_PORT.matcher(host).replaceFirst("").toLowerCase(Locale.ROOT);
     }
 
-    /** Monitoring may use any name: the health checks tell nothing, and the metrics are kept only from browsers. */
+    /**
+     * Returns whether a request may be served. Monitoring may use any host name: the health checks reveal nothing,
+     * and the metrics need protection only from browsers.
+     */
     boolean permits(String path, HttpHeaders headers) {
-        // A script can change these headers, but not remove them.
+        // JavaScript in a browser can change these headers, but cannot remove them.
         boolean browser = headers.contains("Accept-Language")
                 || headers.get("User-Agent", "").startsWith("Mozilla/");
         return path.equals("/healthz")
                 || path.equals("/readyz")
                 || (path.equals("/metrics") && !browser)
-                || headers.getAll("Host").stream().map(AllowedHosts::normal).allMatch(this::isSafe);
+                || headers.getAll("Host").stream().map(AllowedHosts::normalize).allMatch(this::isSafe);
     }
 
     private boolean isSafe(String host) {

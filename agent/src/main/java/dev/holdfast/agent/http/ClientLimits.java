@@ -14,63 +14,70 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.function.Consumer;
 
-/** Limits what all HTTP clients together may hold, so that one who sends and reads promptly is never locked out. */
+/**
+ * Limits the connections and the response memory of all HTTP clients together. At a limit it evicts the
+ * greediest or slowest client instead of refusing new ones, so a well-behaved client is never locked out. Except
+ * for {@link #write}, its methods must be called on the event loop.
+ */
 final class ClientLimits {
-    /** Above this, the network with the most connections loses its oldest. */
+    /** Above this many connections, the source network with the most connections loses its oldest one. */
     static final int MAX_CLIENTS = 128;
 
     /**
-     * The limit for unread answers. Clients share one copy of a page, but a slow client keeps an old copy in memory.
-     * Above the limit, those who have been reading longest are disconnected.
+     * The limit for responses that clients have not read yet. Clients share one copy of a page, but a slow client
+     * keeps an outdated copy in memory. Above the limit, the clients with the oldest responses are disconnected.
      */
     static final long MAX_BYTES = 8 << 20;
 
     private final Consumer<HttpRefusal> refusals;
 
-    // Both have the oldest first.
-    private final SequencedMap<Channel, ByteBuffer> networks = new LinkedHashMap<>();
+    // Both maps are ordered from oldest to newest.
+    private final SequencedMap<Channel, ByteBuffer> networkByClient = new LinkedHashMap<>();
     private final SequencedMap<Channel, byte[]> unread = new LinkedHashMap<>();
 
     ClientLimits(Consumer<HttpRefusal> refusals) {
         this.refusals = refusals;
     }
 
+    /** Registers a new connection, and evicts another one if there are too many. */
     void admit(Channel client) {
         byte[] address =
                 ((InetSocketAddress) client.remoteAddress()).getAddress().getAddress();
-        // An IPv4 address, or the /64 of an IPv6 address, because one host can use any address in it.
-        networks.put(client, ByteBuffer.wrap(address, 0, Math.min(address.length, Long.BYTES)));
-        var _ = client.closeFuture().addListener(_ -> networks.remove(client));
-        if (networks.size() > MAX_CLIENTS) {
+        // Group clients by IPv4 address or by IPv6 /64 prefix, because one host can use any address in a /64.
+        networkByClient.put(client, ByteBuffer.wrap(address, 0, Math.min(address.length, Long.BYTES)));
+        var _ = client.closeFuture().addListener(_ -> networkByClient.remove(client));
+        if (networkByClient.size() > MAX_CLIENTS) {
             Map<ByteBuffer, List<Channel>> byNetwork = new LinkedHashMap<>();
-            networks.forEach((each, network) ->
-                    byNetwork.computeIfAbsent(network, _ -> new ArrayList<>()).add(each));
+            networkByClient.forEach((channel, network) ->
+                    byNetwork.computeIfAbsent(network, _ -> new ArrayList<>()).add(channel));
             refusals.accept(HttpRefusal.TOO_MANY_CONNECTIONS);
             NetworkLoop.reset(Collections.max(byNetwork.values(), Comparator.comparingInt(List::size))
                     .getFirst());
         }
     }
 
-    /** Sends a message whose content is {@code shared}. Only this method may be called outside the loop. */
-    ChannelFuture write(Channel client, Object message, byte[] shared) {
+    /** Writes a message, and counts its body towards the memory limit until it is sent. Any thread may call this. */
+    ChannelFuture write(Channel client, Object message, byte[] body) {
         var sent = client.newPromise().addListener(_ -> unread.remove(client));
         client.eventLoop().execute(() -> {
-            unread.put(client, shared);
+            unread.put(client, body);
             var _ = client.writeAndFlush(message, sent);
-            // Arrays are equal only to themselves, so a shared one counts once.
-            while (unread.size() > 1
-                    && unread.values().stream()
-                                    .distinct()
-                                    .mapToLong(bytes -> bytes.length)
-                                    .sum()
-                            > MAX_BYTES) {
+            while (unread.size() > 1 && unreadBytes() > MAX_BYTES) {
                 cutOff(unread.sequencedKeySet().getFirst());
             }
         });
         return sent;
     }
 
-    /** Disconnects a client, and counts it if it has not read its answer. */
+    private long unreadBytes() {
+        // Arrays are compared by identity, so a body that several clients share counts once.
+        return unread.values().stream()
+                .distinct()
+                .mapToLong(body -> body.length)
+                .sum();
+    }
+
+    /** Disconnects a client, and counts it as a slow reader if its response is still pending. */
     void cutOff(Channel client) {
         if (unread.remove(client) == null) {
             NetworkLoop.close(client);

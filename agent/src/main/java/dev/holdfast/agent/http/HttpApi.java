@@ -11,6 +11,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -18,21 +19,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves {@link Pages} over HTTP, read-only. If the address can't be bound, the agent runs without HTTP and retries.
- * HTTP also closes when the process is almost out of file descriptors, because its clients may hold many and new ones
- * could not be accepted.
+ * The agent's read-only HTTP server for the status page, the JSON API, health checks and Prometheus metrics.
+ *
+ * <p>If the address cannot be bound, the agent runs without HTTP and retries. The server also shuts down
+ * temporarily when the process is almost out of file descriptors, to free those that its clients hold.
  */
 public final class HttpApi implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HttpApi.class);
     private static final String TOO_MANY_FILES = "too many open files in this process (ulimit -n)";
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
 
-    private final InetSocketAddress listen;
+    private final InetSocketAddress listenAddress;
     private final List<String> names;
     private final Map<String, PageCache> pages;
     private final ServerSentEvents streams;
     private final Duration retryInterval;
     private final BooleanSupplier hasSpareDescriptors;
-    private final Thread opener;
+    private final Thread supervisor;
     private volatile AllowedHosts allowedHosts = new AllowedHosts(Set.of());
     private volatile @Nullable Listener server;
     private boolean closed;
@@ -42,18 +45,18 @@ public final class HttpApi implements AutoCloseable {
      *
      * @param names DNS names to answer under, besides this host's own
      */
-    public HttpApi(InetSocketAddress listen, List<String> names, Pages pages, ServerSentEvents streams) {
-        this(listen, names, pages, streams, Duration.ofSeconds(5), OpenFileLimit::hasRoom);
+    public HttpApi(InetSocketAddress listenAddress, List<String> names, Pages pages, ServerSentEvents streams) {
+        this(listenAddress, names, pages, streams, RETRY_INTERVAL, OpenFileLimit::hasRoom);
     }
 
     HttpApi(
-            InetSocketAddress listen,
+            InetSocketAddress listenAddress,
             List<String> names,
             Pages pages,
             ServerSentEvents streams,
             Duration retryInterval,
             BooleanSupplier hasSpareDescriptors) {
-        this.listen = listen;
+        this.listenAddress = listenAddress;
         this.names = List.copyOf(names);
         this.streams = streams;
         this.retryInterval = retryInterval;
@@ -64,29 +67,30 @@ public final class HttpApi implements AutoCloseable {
                 "/readyz", new PageCache(pages::readiness),
                 "/api/v1/status", new PageCache(pages::status),
                 "/api/v1/cluster", new PageCache(pages::cluster));
-        this.opener = Thread.ofVirtual().name("http-open").start(this::open);
+        this.supervisor = Thread.ofVirtual().name("http-open").start(this::supervise);
     }
 
-    /** Where it listens, or null while it can't. */
+    /** Returns the bound address, if the server is listening. */
     public @Nullable InetSocketAddress address() {
-        Listener open = server;
-        return open == null ? null : (InetSocketAddress) open.address();
+        Listener current = server;
+        return current == null ? null : (InetSocketAddress) current.address();
     }
 
     /** Stops serving and aborts running requests. */
     @Override
     public void close() {
-        opener.interrupt();
+        supervisor.interrupt();
         synchronized (this) {
             closed = true;
             stopServing();
         }
     }
 
-    private void open() {
-        // Read the page now, not on the loop.
+    /** Periodically starts or stops the server as needed, until {@link #close} interrupts the thread. */
+    private void supervise() {
+        // Load the page now, so that the event loop never reads from disk.
         var _ = StatusPage.get();
-        String where = NetUtil.toSocketAddressString(listen);
+        String addressText = NetUtil.toSocketAddressString(listenAddress);
         boolean warned = false;
         boolean serving = false;
         while (true) {
@@ -97,18 +101,18 @@ public final class HttpApi implements AutoCloseable {
                     stopServing();
                     serving = false;
                     warned = true;
-                    LOG.warn("HTTP closes {} and its connections and will try again: {}", where, TOO_MANY_FILES);
+                    LOG.warn("HTTP closes {} and its connections and will try again: {}", addressText, TOO_MANY_FILES);
                 } else if (!serving) {
                     serving = tryOpen();
                     if (!serving) {
                         return;
                     }
                     warned = false;
-                    LOG.info("HTTP listens on {}", where);
+                    LOG.info("HTTP listens on {}", addressText);
                 }
             } catch (IOException e) {
                 if (!warned) {
-                    LOG.warn("HTTP can't listen on {}, will try again: {}", where, e.getMessage());
+                    LOG.warn("HTTP can't listen on {}, will try again: {}", addressText, e.getMessage());
                     warned = true;
                 }
             }
@@ -137,24 +141,30 @@ public final class HttpApi implements AutoCloseable {
         }
         ClientLimits limits = new ClientLimits(streams::refused);
         server = new Listener(
-                listen, Integer.MAX_VALUE, client -> new HttpExchange(client, limits, this::route).start());
+                listenAddress, Integer.MAX_VALUE, client -> new HttpExchange(client, limits, this::route).start());
         return true;
     }
 
     private void route(HttpRequest request, HttpExchange exchange) {
-        String path = path(request);
-        if (path == null) {
+        Optional<String> path = parsePath(request);
+        if (path.isEmpty()) {
             exchange.refuse(
                     request.decoderResult().cause() instanceof TooLongFrameException ? 431 : 400,
                     "bad request: expected HTTP/1.1 and at most " + HttpExchange.MAX_REQUEST + " bytes");
         } else if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
             exchange.header("Allow", "GET, HEAD");
             exchange.refuse(405, "only GET and HEAD: nothing can be changed here");
-        } else if (!allowedHosts.permits(path, request.headers())) {
+        } else if (!allowedHosts.permits(path.get(), request.headers())) {
             HttpRefusal refusal = HttpRefusal.UNKNOWN_HOST;
             streams.refused(refusal);
             exchange.refuse(403, refusal.label() + ": " + refusal.text());
-        } else if (pages.containsKey(path)) {
+        } else {
+            serve(path.get(), request, exchange);
+        }
+    }
+
+    private void serve(String path, HttpRequest request, HttpExchange exchange) {
+        if (pages.containsKey(path)) {
             exchange.send(pages.get(path).get());
         } else if (path.equals("/api/v1/events")) {
             exchange.stream(request, "text/event-stream", () -> streams.serve(exchange));
@@ -169,27 +179,21 @@ public final class HttpApi implements AutoCloseable {
         }
     }
 
-    /** {@return the decoded path without a query; null if the request is invalid} */
-    private static @Nullable String path(HttpRequest request) {
+    /** Returns the decoded path without its query, or empty if the request is invalid. */
+    private static Optional<String> parsePath(HttpRequest request) {
+        if (!request.decoderResult().isSuccess() || request.protocolVersion().majorVersion() != 1) {
+            return Optional.empty();
+        }
         try {
-            return request.decoderResult().isSuccess()
-                            && request.protocolVersion().majorVersion() == 1
-                    ? URI.create(request.uri()).getPath()
-                    : null;
+            return Optional.ofNullable(URI.create(request.uri()).getPath());
         } catch (IllegalArgumentException e) {
-            return null;
+            return Optional.empty();
         }
     }
 
     /** The pages that the server offers. Several virtual threads may call these methods at once. */
     public interface Pages {
-        /**
-         * An answer.
-         *
-         * @param status the HTTP status
-         * @param contentType of the body
-         * @param body may be empty
-         */
+        /** The status code, content type and body of an HTTP response. */
         record Page(int status, String contentType, String body) {}
 
         /** {@code /metrics}: Prometheus' text format. */
@@ -198,7 +202,7 @@ public final class HttpApi implements AutoCloseable {
         /** {@code /healthz}: 200 while the event loop answers within a second, 503 otherwise. */
         Page health();
 
-        /** {@code /readyz}: 200 once the engine runs what is configured. */
+        /** {@code /readyz}: 200 once the VRRP engine has applied the configuration. */
         Page readiness();
 
         /** {@code /api/v1/status}: JSON. */

@@ -34,7 +34,10 @@ import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One connection: one request without a body, and its answer. Both have a time limit. */
+/**
+ * Handles one HTTP connection, which carries a single request without a body and its response. Both have a
+ * deadline, so that slow clients cannot hold connections open.
+ */
 final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     /** The limit for the request line, and for the headers, in bytes. */
     static final int MAX_REQUEST = 8 * 1024;
@@ -57,7 +60,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
             .set("Referrer-Policy", "no-referrer")
             .set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'");
 
-    /** @param router runs on the loop */
+    /** Creates the handler. The router is called on the event loop, and responds through this exchange. */
     HttpExchange(Channel client, ClientLimits limits, BiConsumer<HttpRequest, HttpExchange> router) {
         this.client = client;
         this.limits = limits;
@@ -93,7 +96,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
         headers.set(name, value);
     }
 
-    /** Answers when the page is built. A client that is gone by then holds no memory. */
+    /** Sends a page once it is built. If the client disconnects first, its listener is removed to free the memory. */
     void send(Future<Answer> page) {
         FutureListener<Answer> whenBuilt = built -> send(built.getNow());
         var _ = page.addListener(whenBuilt);
@@ -102,31 +105,37 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
         });
     }
 
-    void send(Answer answer) {
-        var _ = write(answer).addListener(ChannelFutureListener.CLOSE);
+    void send(Answer content) {
+        var _ = write(content).addListener(ChannelFutureListener.CLOSE);
     }
 
-    /** Closes a little later: unread input causes a reset, which could overtake the answer. */
-    void refuse(int status, String why) {
-        var _ = write(Answer.text(status, why)).addListener(_ -> {
+    /**
+     * Sends an error and closes after a short delay. Closing with unread input causes a TCP reset, which could
+     * discard the response.
+     */
+    void refuse(int status, String message) {
+        var _ = write(Answer.text(status, message)).addListener(_ -> {
             var _ = ((DuplexChannel) client).shutdownOutput();
             deadline.start(LINGER);
         });
     }
 
-    private ChannelFuture write(Answer answer) {
+    private ChannelFuture write(Answer content) {
         HttpResponse response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1,
-                HttpResponseStatus.valueOf(answer.status()),
-                Unpooled.wrappedBuffer(answer.body()));
+                HttpResponseStatus.valueOf(content.status()),
+                Unpooled.wrappedBuffer(content.body()));
         response.headers()
                 .set(headers)
-                .set("Content-Type", answer.contentType())
-                .setInt("Content-Length", answer.body().length);
-        return limits.write(client, response, answer.body());
+                .set("Content-Type", content.contentType())
+                .setInt("Content-Length", content.body().length);
+        return limits.write(client, response, content.body());
     }
 
-    /** Answers with what {@code body} passes to {@link #part}. It gets a thread, which is interrupted when the client is gone. */
+    /**
+     * Starts a streaming response. The {@code body} writes it with {@link #part}, on a virtual thread that is
+     * interrupted when the client disconnects.
+     */
     void stream(HttpRequest request, String contentType, Runnable body) {
         HttpResponse head = new DefaultHttpResponse(
                 HttpVersion.HTTP_1_1, HttpResponseStatus.OK, headers.set("Content-Type", contentType));
@@ -141,9 +150,12 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
         var _ = client.closeFuture().addListener(_ -> writer.interrupt());
     }
 
-    /** Waits until a part of a stream is sent. {@return false if the client is gone} */
-    boolean part(byte[] shared) throws InterruptedException {
-        return limits.write(client, new DefaultHttpContent(Unpooled.wrappedBuffer(shared)), shared)
+    /**
+     * Writes a chunk of a streaming response and blocks until it is sent. Returns false if the client has
+     * disconnected.
+     */
+    boolean part(byte[] chunk) throws InterruptedException {
+        return limits.write(client, new DefaultHttpContent(Unpooled.wrappedBuffer(chunk)), chunk)
                 .await()
                 .isSuccess();
     }

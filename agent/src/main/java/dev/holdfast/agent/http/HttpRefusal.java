@@ -2,7 +2,10 @@ package dev.holdfast.agent.http;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
-/** Why the server refused an HTTP client. */
+/**
+ * The reason why {@link HttpApi} refused or disconnected a client. Refusals are counted by reason in the
+ * metrics.
+ */
 public enum HttpRefusal implements LabelledEnum {
     /** The connection limit is reached, and the client's network has the most connections. */
     TOO_MANY_CONNECTIONS("too many connections are open"),
@@ -19,7 +22,7 @@ public enum HttpRefusal implements LabelledEnum {
         this.text = text;
     }
 
-    /** The reason in words. */
+    /** Returns a description for users. */
     public String text() {
         return text;
     }

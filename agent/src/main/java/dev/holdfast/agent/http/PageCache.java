@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Caches a page for ten times as long as it took to build, but for 500 ms at most. Many clients together then cost
- * about a tenth of a core if a build takes up to 50 ms, and a single client gets current data.
+ * Caches one HTTP page, to limit the CPU time that clients can consume. A page is cached for ten times as long
+ * as it took to build, but for 500 ms at most. So any number of clients use about a tenth of a core, while a
+ * single client still gets current data.
  */
 final class PageCache {
     private static final Logger LOG = LoggerFactory.getLogger(PageCache.class);
@@ -22,12 +23,12 @@ final class PageCache {
 
     private final Supplier<Pages.Page> source;
     private @Nullable Promise<Answer> latest;
-    private volatile long freshUntil;
+    private volatile long expiryNanos;
 
     /**
-     * A page as it is sent.
+     * An encoded HTTP response.
      *
-     * @param body shared, never changed
+     * @param body is shared by all clients and must not be modified
      */
     @SuppressWarnings("ArrayRecordComponent")
     record Answer(int status, String contentType, byte[] body) {
@@ -44,9 +45,12 @@ final class PageCache {
         this.source = source;
     }
 
-    /** Never blocks and never fails. One thread builds the page, however many clients wait for it. */
+    /**
+     * Returns the cached page, or starts one build that all waiting clients share. The future never fails; an error
+     * becomes a 500 response. Must be called on the event loop.
+     */
     Future<Answer> get() {
-        if (latest == null || (latest.isDone() && System.nanoTime() - freshUntil >= 0)) {
+        if (latest == null || (latest.isDone() && System.nanoTime() - expiryNanos >= 0)) {
             Promise<Answer> next = NetworkLoop.LOOP.newPromise();
             Thread.startVirtualThread(() -> build(next));
             latest = next;
@@ -56,15 +60,15 @@ final class PageCache {
 
     private void build(Promise<Answer> result) {
         long start = System.nanoTime();
-        Answer answer = Answer.text(500, "the agent failed to answer; its log says why");
+        Answer response = Answer.text(500, "the agent failed to answer; its log says why");
         try {
-            answer = new Answer(source.get());
+            response = new Answer(source.get());
         } catch (RuntimeException e) {
             LOG.error("an HTTP request failed", e);
         } finally {
             long end = System.nanoTime();
-            freshUntil = end + Math.min(MAX_CACHE_NANOS, CACHE_TIME_FACTOR * (end - start));
-            result.trySuccess(answer);
+            expiryNanos = end + Math.min(MAX_CACHE_NANOS, CACHE_TIME_FACTOR * (end - start));
+            result.trySuccess(response);
         }
     }
 }

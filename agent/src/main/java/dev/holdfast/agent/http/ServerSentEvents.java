@@ -10,9 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves a {@link Feed} as server-sent events (WHATWG HTML, 9.2). A stream ends before the server's response timeout,
- * and the client reconnects. That timeout disconnects slow clients, so no stream stays open forever. Only
- * {@link ClientLimits} limits the number of streams: with a separate limit, one client could take all of them.
+ * Pushes the cluster's status to the status page as server-sent events (WHATWG HTML, section 9.2). It also keeps
+ * the HTTP server's refusal counters.
+ *
+ * <p>Each stream ends before the server's response timeout, and the browser then reconnects. Streams have no
+ * limit besides {@link ClientLimits}, because a single client could exhaust a separate limit.
  */
 public final class ServerSentEvents {
     private static final Logger LOG = LoggerFactory.getLogger(ServerSentEvents.class);
@@ -23,19 +25,19 @@ public final class ServerSentEvents {
     /** The longest time between two events. After 1.5 s without one, the page treats the host as unreachable. */
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
 
-    private static final byte[] BEGIN = bytes("retry: 500\n\n");
+    private static final byte[] RECONNECT_DELAY_FIELD = bytes("retry: 500\n\n");
     private static final byte[] HEARTBEAT = bytes("event: beat\ndata: 1\n\n");
 
     private final Feed feed;
     private final Map<HttpRefusal, Long> refusals = new EnumMap<>(HttpRefusal.class);
-    private byte @Nullable [] latestPart;
+    private byte @Nullable [] latestChunk;
     private long latestNumber;
 
     public ServerSentEvents(Feed feed) {
         this.feed = feed;
     }
 
-    /** How many clients were refused so far; absent is zero. */
+    /** Returns the number of refused clients by reason. Reasons that never occurred are omitted. */
     public Map<HttpRefusal, Long> refusals() {
         synchronized (refusals) {
             return Map.copyOf(refusals);
@@ -44,14 +46,14 @@ public final class ServerSentEvents {
 
     /** Streams events until the stream's lifetime ends or the client disconnects. */
     void serve(HttpExchange exchange) {
-        long end = System.nanoTime() + STREAM_LIFETIME.toNanos();
+        long deadline = System.nanoTime() + STREAM_LIFETIME.toNanos();
         try {
-            byte[] next = BEGIN;
+            byte[] next = RECONNECT_DELAY_FIELD;
             long lastSent = 0;
-            while (exchange.part(next) && end - System.nanoTime() > 0) {
+            while (exchange.part(next) && deadline - System.nanoTime() > 0) {
                 Optional<Feed.Version> version = feed.next(lastSent, HEARTBEAT_INTERVAL);
                 lastSent = version.map(Feed.Version::number).orElse(lastSent);
-                next = version.map(this::encoded).orElse(HEARTBEAT);
+                next = version.map(this::encode).orElse(HEARTBEAT);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -59,14 +61,14 @@ public final class ServerSentEvents {
     }
 
     /** Encodes each version once, so that all clients share the bytes. */
-    private synchronized byte[] encoded(Feed.Version version) {
-        byte[] part = latestPart;
-        if (part == null || version.number() != latestNumber) {
-            part = bytes("event: cluster\ndata: " + version.json() + "\n\n");
-            latestPart = part;
+    private synchronized byte[] encode(Feed.Version version) {
+        byte[] chunk = latestChunk;
+        if (chunk == null || version.number() != latestNumber) {
+            chunk = bytes("event: cluster\ndata: " + version.json() + "\n\n");
+            latestChunk = chunk;
             latestNumber = version.number();
         }
-        return part;
+        return chunk;
     }
 
     private static byte[] bytes(String text) {
@@ -89,8 +91,8 @@ public final class ServerSentEvents {
         /**
          * One version of the value.
          *
-         * @param number greater than that of every earlier version
-         * @param json on one line
+         * @param number increases with each version
+         * @param json the value as a single line of JSON
          */
         record Version(long number, String json) {}
 

@@ -1,5 +1,6 @@
 /**
- * The read-only HTTP side: status, health and metrics.
+ * The agent's read-only HTTP server, built on Netty. It serves the status page, the JSON API, health checks and
+ * Prometheus metrics. Start at {@code HttpApi}.
  */
 @NullMarked
 package dev.holdfast.agent.http;

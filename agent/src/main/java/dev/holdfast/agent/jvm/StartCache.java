@@ -5,8 +5,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The AOT cache next to the jars. The JVM only uses it if the jars have their original sizes and modification times,
- * and gives no clear message otherwise.
+ * Detects when the JVM ignores the ahead-of-time (AOT) cache that is shipped next to the jars to speed up
+ * startup. The JVM uses the cache only if the jars have their original sizes and modification times, and gives
+ * no clear message otherwise.
  */
 public final class StartCache {
     private StartCache() {}
@@ -15,7 +16,7 @@ public final class StartCache {
      * Returns a warning if the cache exists but the JVM does not use it.
      *
      * @param lib the folder of the jars
-     * @param vmInfo the system property {@code java.vm.info}
+     * @param vmInfo the system property {@code java.vm.info}, which contains "sharing" if the cache is in use
      */
     public static Optional<String> warningIfUnused(Path lib, String vmInfo) {
         if (vmInfo.contains("sharing") || !Files.exists(lib.resolve("holdfast.aot"))) {

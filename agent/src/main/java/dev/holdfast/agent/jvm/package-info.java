@@ -1,4 +1,6 @@
-/** Keeps the virtual machine small and quick to start. */
+/**
+ * Tuning of the agent's JVM: heap trimming for a small footprint, and a check of the AOT cache for fast startup.
+ */
 @NullMarked
 package dev.holdfast.agent.jvm;
 

@@ -1,10 +1,13 @@
 package dev.holdfast.agent.log;
 
-/** Describes an error for people, in the same words on every Java. */
+/** Turns exceptions into short messages for users that do not vary between JDK updates. */
 public final class ErrorText {
     private ErrorText() {}
 
-    /** {@return the message, or the name of the class if there is none} Newer updates of Java 25 add "(connect failed)", which is left out. */
+    /**
+     * Returns the exception's message, or its class name if it has none. Suffixes such as "(connect failed)", which
+     * newer updates of Java 25 append, are removed.
+     */
     public static String of(Throwable thrown) {
         String message = thrown.getMessage();
         return message == null || message.isBlank()

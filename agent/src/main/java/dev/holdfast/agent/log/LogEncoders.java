@@ -9,25 +9,28 @@ import ch.qos.logback.classic.util.LevelToSyslogSeverity;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 
-/** The forms of a log entry. Text from outside can neither forge an entry nor control a terminal. */
+/**
+ * Creates the Logback encoders for the three output formats. All of them replace or escape control characters,
+ * so that untrusted text can neither forge a log entry nor send escape sequences to a terminal.
+ */
 final class LogEncoders {
     /** The message on one line of limited length, then the stack trace with each line indented. */
-    private static final String ENTRY = "%replace(%.-2000msg){'[\\p{Cc}\\p{Cf}]', ' '}%n"
+    private static final String MESSAGE_PATTERN = "%replace(%.-2000msg){'[\\p{Cc}\\p{Cf}]', ' '}%n"
             + "%replace(%replace(%ex){'[\\p{Cc}\\p{Cf}&&[^\\n]]', ' '}){'(.{1,2000}).*', '    $1'}%nopex";
 
     private LogEncoders() {}
 
-    /** For files and terminals: the time in UTC, the level, the text. */
+    /** Returns the encoder for files and terminals, which writes the UTC time, the level and the message. */
     static Encoder<ILoggingEvent> text(LoggerContext context) {
-        return pattern(context, "%d{\"yyyy-MM-dd'T'HH:mm:ss.SSSX\", UTC} %-5level " + ENTRY);
+        return pattern(context, "%d{\"yyyy-MM-dd'T'HH:mm:ss.SSSX\", UTC} %-5level " + MESSAGE_PATTERN);
     }
 
-    /** For systemd's journal, which adds the time itself and reads the level from the prefix: sd-daemon(3). */
+    /** Returns the encoder for systemd's journal, which adds the time itself and reads the level from a prefix. */
     static Encoder<ILoggingEvent> journal(LoggerContext context) {
-        return pattern(context, "<%severity>" + ENTRY);
+        return pattern(context, "<%severity>" + MESSAGE_PATTERN);
     }
 
-    /** One JSON object on each line. */
+    /** Returns an encoder that writes one JSON object per line. */
     static Encoder<ILoggingEvent> json(LoggerContext context) {
         JsonEncoder encoder = new JsonEncoder();
         encoder.setContext(context);
@@ -56,6 +59,7 @@ final class LogEncoders {
         return encoder;
     }
 
+    /** Prints the level as a syslog severity number; see sd-daemon(3). */
     private static final class Severity extends ClassicConverter {
         @Override
         public String convert(ILoggingEvent event) {

@@ -16,44 +16,50 @@ import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
 /**
- * Limits the rate of log lines, so that nobody can flood the log from outside. Lines with the same format string are
- * one kind. After a period with too many, one line reports how many were left out, and the next period for that kind is
- * twice as long. Logback's own {@code DuplicateMessageFilter} would silence a kind for ever.
+ * Limits the rate of log lines, so that remote input cannot flood the log. Lines with the same format string
+ * share a bucket. When a bucket overflows, a summary at the end of the period reports how many lines were
+ * suppressed, and the next period is twice as long. Logback's own {@code DuplicateMessageFilter} would suppress
+ * such lines forever.
  */
 public final class LogRateLimiter extends TurboFilter {
     /** Marks lines that the limit does not apply to. */
     public static final Marker ALWAYS = MarkerFactory.getMarker("ALWAYS");
 
-    /** The maximum number of lines per kind and period. */
+    /** The maximum number of lines per bucket and period. */
     static final int MAX_LINES = 100;
 
     static final long FIRST_PERIOD_NANOS = Duration.ofSeconds(10).toNanos();
     private static final long LONGEST_PERIOD_NANOS = Duration.ofMinutes(10).toNanos();
 
-    /** Libraries may build an unlimited number of different format strings. */
-    private static final int MAX_KINDS = 500;
+    /** Bounds memory, because libraries may build any number of format strings. Further formats share one bucket. */
+    private static final int MAX_BUCKETS = 500;
 
-    private final Map<String, Kind> kinds = new HashMap<>();
+    private static final String OVERFLOW_KEY = "";
+
+    private final Map<String, Bucket> buckets = new HashMap<>();
     private final LongSupplier clock;
     private final BiConsumer<Runnable, Long> timer;
 
-    private static final class Kind {
+    /** The current period of one format string. Times are in nanoseconds. */
+    private static final class Bucket {
         private long start;
         private long period;
         private int count;
-        private @Nullable LoggingEvent leftOut;
+        private @Nullable LoggingEvent lastSuppressed;
 
         void startPeriod(long now, long length) {
             start = now;
             period = length;
             count = 0;
-            leftOut = null;
+            lastSuppressed = null;
         }
     }
 
     /**
-     * @param clock monotonic nanoseconds
-     * @param timer runs a task after so many nanoseconds
+     * Creates the filter.
+     *
+     * @param clock supplies a monotonic time in nanoseconds
+     * @param timer schedules a task after a delay in nanoseconds
      */
     LogRateLimiter(LongSupplier clock, BiConsumer<Runnable, Long> timer) {
         this.clock = clock;
@@ -73,27 +79,29 @@ public final class LogRateLimiter extends TurboFilter {
         }
         synchronized (this) {
             long now = clock.getAsLong();
-            Kind kind = kinds.computeIfAbsent(
-                    kinds.containsKey(format) || kinds.size() < MAX_KINDS ? format : "", _ -> new Kind());
-            if (kind.period == 0 || (now - kind.start >= kind.period && kind.leftOut == null)) {
-                kind.startPeriod(now, FIRST_PERIOD_NANOS);
+            String key = buckets.containsKey(format) || buckets.size() < MAX_BUCKETS ? format : OVERFLOW_KEY;
+            Bucket bucket = buckets.computeIfAbsent(key, _ -> new Bucket());
+            boolean isNew = bucket.period == 0;
+            boolean expiredWithinLimit = now - bucket.start >= bucket.period && bucket.lastSuppressed == null;
+            if (isNew || expiredWithinLimit) {
+                bucket.startPeriod(now, FIRST_PERIOD_NANOS);
             }
-            if (++kind.count <= MAX_LINES) {
+            if (++bucket.count <= MAX_LINES) {
                 return FilterReply.NEUTRAL;
             }
-            if (kind.leftOut == null) {
-                timer.accept(() -> report(kind, logger), kind.start + kind.period - now);
+            if (bucket.lastSuppressed == null) {
+                timer.accept(() -> logSummary(bucket, logger), bucket.start + bucket.period - now);
             }
-            kind.leftOut = new LoggingEvent(Logger.FQCN, logger, level, format, null, arguments);
+            bucket.lastSuppressed = new LoggingEvent(Logger.FQCN, logger, level, format, null, arguments);
             return FilterReply.DENY;
         }
     }
 
-    private synchronized void report(Kind kind, Logger logger) {
-        LoggingEvent last = Objects.requireNonNull(kind.leftOut);
-        String text = (kind.count - MAX_LINES) + " more lines of this kind were left out, the last: "
+    private synchronized void logSummary(Bucket bucket, Logger logger) {
+        LoggingEvent last = Objects.requireNonNull(bucket.lastSuppressed);
+        String text = (bucket.count - MAX_LINES) + " more lines of this kind were left out, the last: "
                 + last.getFormattedMessage();
-        kind.startPeriod(clock.getAsLong(), Math.min(LONGEST_PERIOD_NANOS, 2 * kind.period));
+        bucket.startPeriod(clock.getAsLong(), Math.min(LONGEST_PERIOD_NANOS, 2 * bucket.period));
         logger.callAppenders(new LoggingEvent(Logger.FQCN, logger, last.getLevel(), text, null, null));
     }
 }

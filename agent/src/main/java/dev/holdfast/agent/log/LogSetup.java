@@ -26,9 +26,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Configures Logback. By default all lines go to stderr. The environment variable {@code HOLDFAST_LOG} sets Holdfast's level
- * (trace, debug, info, warn, error; default info), and libraries log at WARN and above. A user's {@code logback.xml} replaces that.
- * Either way each appender stands behind a queue that never blocks, because the event loop logs too.
+ * Configures Logback. By default all lines go to stderr, libraries log at WARN, and the environment variable
+ * {@code HOLDFAST_LOG} sets Holdfast's own level (default: info). A user's {@code logback.xml} replaces these
+ * defaults.
+ *
+ * <p>In both cases each appender is wrapped in a non-blocking queue, because the VRRP event loop logs too.
  */
 public final class LogSetup extends ContextAwareBase implements Configurator {
     static final int QUEUE_CAPACITY = 4096;
@@ -40,14 +42,14 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         JSON
     }
 
-    /** @param modified when the user's file was written; 0 if there is none */
+    /** The settings in use. {@code modified} is the {@link java.io.File#lastModified} of the user's logback.xml. */
     private record Applied(Format format, long modified) {}
 
     private static Applied applied = new Applied(Format.TEXT, 0);
 
     @Override
     public ExecutionStatus configure(LoggerContext context) {
-        toStderr(context, Format.TEXT);
+        configureStderr(context, Format.TEXT);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
@@ -57,11 +59,11 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
      * @param configFile {@code logback.xml} is looked for beside it, unless {@code -Dlogback.configurationFile} names another
      */
     public static synchronized void apply(Format format, Path configFile) {
-        String named = System.getProperty("logback.configurationFile");
-        Path xml = named == null ? configFile.resolveSibling("logback.xml") : Path.of(named);
-        Applied wanted = new Applied(format, xml.toFile().lastModified());
-        if (!wanted.equals(applied) && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
-            applied = wanted;
+        String explicitFile = System.getProperty("logback.configurationFile");
+        Path xml = explicitFile == null ? configFile.resolveSibling("logback.xml") : Path.of(explicitFile);
+        Applied requested = new Applied(format, xml.toFile().lastModified());
+        if (!requested.equals(applied) && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+            applied = requested;
             apply(context, format, xml);
         }
     }
@@ -69,19 +71,19 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     static void apply(LoggerContext context, Format format, Path xml) {
         Optional<String> error = Optional.empty();
         if (Files.isRegularFile(xml)) {
-            error = read(context, xml);
+            error = configureFromXml(context, xml);
             if (error.isEmpty()) {
                 protect(context);
                 return;
             }
         }
         context.reset();
-        toStderr(context, format);
+        configureStderr(context, format);
         error.ifPresent(text -> context.getLogger(LogSetup.class).error("{} is not used: {}", xml, text));
     }
 
-    /** {@return the first error} */
-    private static Optional<String> read(LoggerContext context, Path xml) {
+    /** Configures Logback from an XML file, and returns the first error, if any. */
+    private static Optional<String> configureFromXml(LoggerContext context, Path xml) {
         context.reset();
         context.getStatusManager().clear();
         JoranConfigurator reader = new JoranConfigurator();
@@ -99,7 +101,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
                 .findFirst();
     }
 
-    private static void toStderr(LoggerContext context, Format format) {
+    private static void configureStderr(LoggerContext context, Format format) {
         ConsoleAppender<ILoggingEvent> stderr = new ConsoleAppender<>();
         stderr.setContext(context);
         stderr.setTarget("System.err");
@@ -119,10 +121,10 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         protect(context);
     }
 
-    /** Puts a queue before each appender, limits the rate, and keeps secrets out. */
+    /** Wraps each appender in a queue, adds the rate limit, and mutes the loggers that would print secrets. */
     static void protect(LoggerContext context) {
         IdentityHashMap<Appender<ILoggingEvent>, AsyncAppender> queues = new IdentityHashMap<>();
-        // Below WARN, the Docker client logs what it sends and receives, join tokens among it.
+        // Below WARN, the Docker client logs its HTTP traffic, which includes Swarm join tokens.
         List<String> dockerClient = List.of("org.apache.hc", "com.github.dockerjava");
         dockerClient.forEach(context::getLogger);
         for (Logger logger : context.getLoggerList()) {
@@ -133,7 +135,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
             logger.iteratorForAppenders().forEachRemaining(appenders::add);
             for (Appender<ILoggingEvent> appender : appenders) {
                 logger.detachAppender(appender);
-                logger.addAppender(queues.computeIfAbsent(appender, _ -> queue(context, appender)));
+                logger.addAppender(queues.computeIfAbsent(appender, _ -> wrapInQueue(context, appender)));
             }
         }
         context.addTurboFilter(new LogRateLimiter(System::nanoTime, (task, nanos) -> {
@@ -141,7 +143,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         }));
     }
 
-    private static AsyncAppender queue(LoggerContext context, Appender<ILoggingEvent> appender) {
+    private static AsyncAppender wrapInQueue(LoggerContext context, Appender<ILoggingEvent> appender) {
         AsyncAppender queue = new AsyncAppender() {
             @Override
             protected boolean isDiscardable(ILoggingEvent event) {
@@ -160,20 +162,20 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         return queue;
     }
 
-    /** Turns a package's log off, for a command that reports the same in its own words. */
+    /** Turns a package's logging off, for commands that print the same information themselves. */
     public static void silence(Package source) {
         if (LoggerFactory.getLogger(source.getName()) instanceof Logger logger) {
             logger.setLevel(Level.OFF);
         }
     }
 
-    /** How many lines were dropped since the process started, because their reader was too slow. */
+    /** Returns the number of lines that were dropped because a queue was full. */
     public static long dropped() {
         return DROPPED.get();
     }
 
     /**
-     * Whether stderr leads to systemd's journal.
+     * Returns whether stderr is connected to systemd's journal.
      *
      * @param stream the environment variable {@code JOURNAL_STREAM}: device and inode of the journal stream. Processes
      *     with a different stderr also inherit it

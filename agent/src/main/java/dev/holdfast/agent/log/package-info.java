@@ -1,4 +1,7 @@
-/** Logging: one line per message, written by a separate thread so that a slow reader never blocks the caller. */
+/**
+ * The agent's Logback setup. Log lines are sanitized, rate-limited, and written by a separate thread, so that a
+ * slow reader never blocks the caller.
+ */
 @NullMarked
 package dev.holdfast.agent.log;
 

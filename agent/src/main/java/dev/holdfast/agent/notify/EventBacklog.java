@@ -5,20 +5,20 @@ import java.util.Deque;
 import java.util.Optional;
 
 /**
- * The event queue of the FIFO. A full queue drops its oldest event, so the latest state always arrives. The next
- * entry carries the number of dropped events.
+ * The bounded queue between the VRRP event loop and the writer thread of an {@link EventFifo}. A full queue
+ * drops its oldest event, so the latest state always arrives. This class is thread-safe.
  */
 final class EventBacklog {
     /**
-     * What the reader gets.
+     * A dequeued event.
      *
-     * @param lostBefore how many events were dropped right before this one
+     * @param lostBefore the number of events that were dropped immediately before this one
      */
     record Entry(long lostBefore, NotifyEvent event) {}
 
     private final int capacity;
     private final Runnable onDrop;
-    private final Deque<NotifyEvent> waiting = new ArrayDeque<>();
+    private final Deque<NotifyEvent> queue = new ArrayDeque<>();
     private long dropped;
     private boolean closed;
 
@@ -32,29 +32,29 @@ final class EventBacklog {
         this.onDrop = onDrop;
     }
 
-    /** Returns at once. */
+    /** Adds an event without blocking. Does nothing after {@link #close}. */
     synchronized void add(NotifyEvent event) {
         if (closed) {
             return;
         }
-        if (waiting.size() >= capacity) {
-            waiting.removeFirst();
+        if (queue.size() >= capacity) {
+            queue.removeFirst();
             dropped++;
             onDrop.run();
         }
-        waiting.addLast(event);
+        queue.addLast(event);
         notifyAll();
     }
 
-    /** Waits for the next event; empty once it is closed and everything was taken. */
+    /** Waits for the next event. Returns empty once the queue is closed and drained. */
     synchronized Optional<Entry> take() throws InterruptedException {
-        while (waiting.isEmpty() && !closed) {
+        while (queue.isEmpty() && !closed) {
             wait();
         }
-        if (waiting.isEmpty()) {
+        if (queue.isEmpty()) {
             return Optional.empty();
         }
-        Entry entry = new Entry(dropped, waiting.removeFirst());
+        Entry entry = new Entry(dropped, queue.removeFirst());
         dropped = 0;
         return Optional.of(entry);
     }

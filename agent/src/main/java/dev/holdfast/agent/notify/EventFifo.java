@@ -33,7 +33,7 @@ final class EventFifo implements AutoCloseable {
         this.path = path;
         this.backlog = backlog;
         // Use a platform thread: a write to a full pipe would block a carrier that virtual threads share.
-        this.writer = Thread.ofPlatform().daemon().name("notify-fifo").start(() -> work(onDrop));
+        this.writer = Thread.ofPlatform().daemon().name("notify-fifo").start(() -> writeEvents(onDrop));
     }
 
     Path path() {
@@ -58,40 +58,40 @@ final class EventFifo implements AutoCloseable {
         }
     }
 
-    private void work(Runnable onDrop) {
+    private void writeEvents(Runnable onDrop) {
         try (FileChannel fifo = open(path)) {
             for (Optional<EventBacklog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
                 // Shorter than PIPE_BUF: the kernel writes all of it or nothing.
-                ByteBuffer lines = ByteBuffer.wrap(lines(entry.get()).getBytes(StandardCharsets.UTF_8));
+                ByteBuffer lines = ByteBuffer.wrap(format(entry.get()).getBytes(StandardCharsets.UTF_8));
                 while (lines.hasRemaining()) {
                     fifo.write(lines);
                 }
             }
         } catch (InterruptedException e) {
-            // Closed.
+            // The FIFO was closed.
         } catch (IOException e) {
             if (Thread.interrupted()) {
                 return;
             }
             LOG.error("The notify FIFO {} can't be used: {}", path, e.toString());
-            drop(onDrop);
+            discardEvents(onDrop);
         }
     }
 
-    private void drop(Runnable onDrop) {
+    private void discardEvents(Runnable onDrop) {
         try {
             for (Optional<EventBacklog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
                 onDrop.run();
             }
         } catch (InterruptedException e) {
-            // Closed.
+            // The FIFO was closed.
         }
     }
 
-    private static String lines(EventBacklog.Entry entry) {
+    private static String format(EventBacklog.Entry entry) {
         NotifyEvent event = entry.event();
-        return (entry.lostBefore() > 0 ? "LOST " + entry.lostBefore() + "\n" : "") + event.kind() + " \"" + event.name()
-                + "\" " + event.state() + " " + event.priority() + "\n";
+        String lostLine = entry.lostBefore() > 0 ? "LOST " + entry.lostBefore() + "\n" : "";
+        return lostLine + event.kind() + " \"" + event.name() + "\" " + event.state() + " " + event.priority() + "\n";
     }
 
     private static FileChannel open(Path path) throws IOException, InterruptedException {

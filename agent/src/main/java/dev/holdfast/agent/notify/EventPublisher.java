@@ -5,7 +5,10 @@ import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes transitions, and priority changes if configured, to the notify FIFO. */
+/**
+ * Publishes VRRP transitions and priority changes to a named pipe, like keepalived's {@code notify_fifo}. A
+ * reload can replace or remove the pipe. This class is thread-safe.
+ */
 public final class EventPublisher implements AutoCloseable {
     /** How many events may wait for the reader. */
     public static final int BACKLOG_CAPACITY = 1024;
@@ -32,14 +35,14 @@ public final class EventPublisher implements AutoCloseable {
 
     /** Sets the FIFO, or none, and creates it if needed. Does nothing if the path is unchanged. */
     public void writeTo(Optional<Path> path) {
-        @Nullable EventFifo old;
+        EventFifo old;
         synchronized (this) {
             old = fifo;
             if (Optional.ofNullable(old).map(EventFifo::path).equals(path)) {
                 return;
             }
-            fifo = path.map(to ->
-                            new EventFifo(to, new EventBacklog(capacity, fifoLost::increment), fifoLost::increment))
+            fifo = path.map(newPath -> new EventFifo(
+                            newPath, new EventBacklog(capacity, fifoLost::increment), fifoLost::increment))
                     .orElse(null);
         }
         if (old != null) {
@@ -47,7 +50,7 @@ public final class EventPublisher implements AutoCloseable {
         }
     }
 
-    /** The number of events that were dropped instead of written to the FIFO. */
+    /** Returns the number of events that were dropped instead of written to the FIFO. */
     public long fifoLost() {
         return fifoLost.sum();
     }

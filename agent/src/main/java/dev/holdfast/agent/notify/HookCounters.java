@@ -7,19 +7,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Counts hook results by instance. */
+/**
+ * Counts the results of notify hooks for each VRRP instance, and remembers the hooks whose last run failed. The
+ * status and the metrics read them as {@link Totals}. This class is thread-safe.
+ */
 public final class HookCounters {
     private final Map<String, Long> succeeded = new ConcurrentHashMap<>();
     private final Map<String, Long> failed = new ConcurrentHashMap<>();
     private final Map<String, Long> dropped = new ConcurrentHashMap<>();
 
-    /** By the whole command, because several hooks may have the same interpreter. */
+    /** Identifies a hook by its whole command, because several hooks may use the same interpreter. */
     private record Key(String instance, Command command) {
         Path program() {
             return command.program();
         }
 
-        /** Whether the program is this hook, or is in this hook directory. */
+        /** Returns whether the program is the given hook, or is in the given hook directory. */
         boolean belongsTo(Path hook) {
             return hook.equals(program()) || hook.equals(program().getParent());
         }
@@ -34,17 +37,18 @@ public final class HookCounters {
         failing.remove(new Key(instance, command));
     }
 
-    void failed(String instance, Command command, String why) {
+    void failed(String instance, Command command, String failure) {
         failed.merge(instance, 1L, Long::sum);
         failing.put(
-                new Key(instance, command), new Totals.Failing(instance, "hook " + command.program() + " for " + why));
+                new Key(instance, command),
+                new Totals.Failing(instance, "hook " + command.program() + " for " + failure));
     }
 
     void dropped(String instance) {
         dropped.merge(instance, 1L, Long::sum);
     }
 
-    /** After a successful listing, forgets the failures of the directory and of programs that left it. */
+    /** Clears the failures of a hook directory that could be listed again, and of the programs no longer in it. */
     void forgetRemovedPrograms(String instance, Path directory, List<Path> programs) {
         failing.keySet()
                 .removeIf(key -> key.instance().equals(instance)
@@ -52,7 +56,10 @@ public final class HookCounters {
                         && !programs.contains(key.program()));
     }
 
-    /** Drops the failures of removed hooks here and not at the reload, because such a hook may still fail after it. */
+    /**
+     * Returns the current totals. Failures of hooks that are no longer configured are cleared here instead of at the
+     * reload, because a removed hook may still be running then, and fail later.
+     */
     Totals totals(Map<String, NotifyConfig> hooks) {
         failing.keySet()
                 .removeIf(key -> hooks.getOrDefault(key.instance(), NotifyConfig.NONE)
@@ -64,20 +71,20 @@ public final class HookCounters {
     }
 
     /**
-     * How many hooks ran since the start, by instance; an instance without any is absent.
+     * The hook results since the agent started. The maps are keyed by instance and omit zero counts.
      *
-     * @param succeeded ended with status 0
-     * @param failed ended otherwise, were killed at their time limit, or could not be started
-     * @param dropped stopped or never started because the queue was full
+     * @param succeeded the runs that exited with status 0
+     * @param failed the runs that exited with another status, timed out, or could not be started
+     * @param dropped the runs that were killed or skipped because the queue was full
      * @param failing the hooks whose last run failed
      */
     public record Totals(
             Map<String, Long> succeeded, Map<String, Long> failed, Map<String, Long> dropped, List<Failing> failing) {
         /**
-         * A hook that failed.
+         * A hook whose last run failed.
          *
-         * @param subject the instance, or the group
-         * @param text which hook, for which state, and why
+         * @param subject the name of the instance or sync group
+         * @param text describes the hook, the state that triggered it, and the error
          */
         public record Failing(String subject, String text) {}
     }

@@ -27,10 +27,10 @@ import org.slf4j.LoggerFactory;
 final class HookQueue {
     private static final Logger LOG = LoggerFactory.getLogger(HookQueue.class);
 
-    /** In effect, no timeout. */
+    /** A hundred years, used for hooks without a timeout. */
     private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
 
-    /** The progress of one hook. */
+    /** Signals to the next hook when this hook has started and when it has ended. */
     private record Progress(CountDownLatch begun, CountDownLatch ended) {
         Progress() {
             this(new CountDownLatch(1), new CountDownLatch(1));
@@ -47,6 +47,12 @@ final class HookQueue {
     private Progress last = new Progress();
     private boolean closed;
 
+    /**
+     * Creates an empty queue.
+     *
+     * @param subject the name of the instance or sync group
+     * @param mayForce supplies whether hooks that run {@code docker swarm init --force-new-cluster} are allowed
+     */
     HookQueue(String subject, int capacity, HookCounters counters, BooleanSupplier mayForce) {
         this.mayForce = mayForce;
         this.subject = subject;
@@ -60,13 +66,13 @@ final class HookQueue {
      * Queues the hooks and returns at once.
      *
      * @param arguments appended to each hook's own arguments
-     * @param wait how long from now a hook waits for the previous one at most
+     * @param maxWait how long from now a hook waits for the previous one at most
      */
-    synchronized void add(NotifyEvent event, List<Hook> hooks, List<String> arguments, Duration wait) {
+    synchronized void add(NotifyEvent event, List<Hook> hooks, List<String> arguments, Duration maxWait) {
         if (closed) {
             return;
         }
-        long startDeadline = System.nanoTime() + wait.toNanos();
+        long startDeadline = System.nanoTime() + maxWait.toNanos();
         for (Hook hook : hooks) {
             if (threads.size() >= capacity) {
                 Thread oldest = threads.iterator().next();
@@ -129,15 +135,15 @@ final class HookQueue {
      * @param nanos how long to wait; 0 or less: not at all
      */
     void awaitEnd(long nanos) throws InterruptedException {
-        List<Thread> late;
+        List<Thread> unfinished;
         synchronized (this) {
-            late = List.copyOf(threads);
+            unfinished = List.copyOf(threads);
         }
-        late = join(late, nanos);
-        if (!late.isEmpty()) {
-            LOG.warn("({}) hooks still running at shutdown: {}; killing them", subject, late.size());
-            late.forEach(Thread::interrupt);
-            join(late, TimeUnit.SECONDS.toNanos(1));
+        unfinished = join(unfinished, nanos);
+        if (!unfinished.isEmpty()) {
+            LOG.warn("({}) hooks still running at shutdown: {}; killing them", subject, unfinished.size());
+            unfinished.forEach(Thread::interrupt);
+            join(unfinished, TimeUnit.SECONDS.toNanos(1));
         }
     }
 
@@ -150,6 +156,7 @@ final class HookQueue {
         return threads.stream().filter(Thread::isAlive).toList();
     }
 
+    /** Runs a hook. If the hook is a directory, runs each program in it. */
     private void run(NotifyEvent event, Hook hook, List<String> arguments) throws InterruptedException {
         Command command = hook.command();
         if (!Files.isDirectory(command.program())) {
@@ -157,7 +164,7 @@ final class HookQueue {
             return;
         }
         List<String> hookArguments = command.argv().subList(1, command.argv().size());
-        for (Path program : programs(command)) {
+        for (Path program : listPrograms(command)) {
             runOne(
                     event,
                     hook,
@@ -167,7 +174,7 @@ final class HookQueue {
         }
     }
 
-    private List<Path> programs(Command command) {
+    private List<Path> listPrograms(Command command) {
         Path directory = command.program();
         try {
             List<Path> programs = Hook.programsIn(directory);
@@ -190,12 +197,14 @@ final class HookQueue {
                 hook.writers(),
                 mayForce.getAsBoolean(),
                 hook.timeout().orElse(NO_TIMEOUT),
-                result -> report(event, command, result));
+                result -> recordResult(event, command, result));
     }
 
-    private void report(NotifyEvent event, Command command, ScriptResult result) {
-        // Also after a success: a shell script goes on when one of its steps fails.
-        if (result.errors().size() > (result.success() ? 0 : 1)) {
+    private void recordResult(NotifyEvent event, Command command, ScriptResult result) {
+        // Log stderr even after a success, because a shell script continues when one of its steps fails.
+        // After a failure, the message below already quotes the last line.
+        int linesLoggedBelow = result.success() ? 0 : 1;
+        if (result.errors().size() > linesLoggedBelow) {
             LOG.warn(
                     "({}) hook {} for {} wrote to stderr: {}",
                     subject,

@@ -4,12 +4,11 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import java.util.List;
 
 /**
- * An event for hooks and the FIFO.
+ * A change of a VRRP instance or sync group, as passed to notify hooks and written to the notify FIFO.
  *
- * @param kind instance or group
- * @param name the instance's name, or the sync group's
- * @param state the state it entered
- * @param priority its effective priority then; 0 for a group, as in keepalived
+ * @param name the name of the instance or sync group
+ * @param state the new state
+ * @param priority the effective priority at the time; 0 for a group, as in keepalived
  */
 public record NotifyEvent(Kind kind, String name, State state, int priority) {
     /** The source of an event, named as in keepalived. */
@@ -48,7 +47,7 @@ public record NotifyEvent(Kind kind, String name, State state, int priority) {
         this(Kind.INSTANCE, instance, state, priority);
     }
 
-    /** A sync group entered a state. */
+    /** Creates the event for a transition of a sync group. */
     public static NotifyEvent ofGroup(String group, VrrpState state) {
         return new NotifyEvent(Kind.GROUP, group, State.of(state), 0);
     }
@@ -65,7 +64,7 @@ public record NotifyEvent(Kind kind, String name, State state, int priority) {
         return "group " + group;
     }
 
-    /** The arguments that are appended to those of a hook for any state, the same as keepalived's. */
+    /** Returns the arguments that are appended to a generic hook's command, in keepalived's order. */
     List<String> arguments() {
         return List.of(kind.name(), name, state.name(), Integer.toString(priority));
     }

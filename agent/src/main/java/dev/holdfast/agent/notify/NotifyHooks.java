@@ -11,7 +11,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
-/** Turns transitions into runs of the configured hooks. {@link #transition} never blocks and may be called on the event loop. */
+/**
+ * Runs the user's notify scripts (hooks) when a VRRP instance or sync group changes state. Each instance and
+ * group has its own {@link HookQueue}, so {@link #transition} never blocks and may be called on the VRRP event
+ * loop.
+ */
 public final class NotifyHooks {
     /** How many hooks of an instance may wait or run. */
     public static final int MAX_HOOKS = 64;
@@ -22,7 +26,11 @@ public final class NotifyHooks {
     private final Map<String, HookQueue> queues = new ConcurrentHashMap<>();
     private volatile Map<String, NotifyConfig> hooks = Map.of();
 
-    /** @param mayForce whether a hook that forces a new Swarm cluster may run now */
+    /**
+     * Creates a runner without any hooks.
+     *
+     * @param mayForce supplies whether hooks that run {@code docker swarm init --force-new-cluster} are allowed
+     */
     public NotifyHooks(BooleanSupplier mayForce) {
         this(MAX_HOOKS, mayForce);
     }
@@ -46,37 +54,42 @@ public final class NotifyHooks {
      * ones.
      */
     public void addHooks(Map<String, NotifyConfig> bySubject) {
-        Map<String, NotifyConfig> all = new HashMap<>(hooks);
-        all.putAll(bySubject);
-        hooks = Map.copyOf(all);
+        Map<String, NotifyConfig> merged = new HashMap<>(hooks);
+        merged.putAll(bySubject);
+        hooks = Map.copyOf(merged);
     }
 
-    /** {@return the hooks of all instances and sync groups, by {@link NotifyEvent#subject}} */
+    /** Returns the hooks of all instances and sync groups, keyed by {@link NotifyEvent#subject}. */
     public static Map<String, NotifyConfig> bySubject(HoldfastConfig config) {
-        Map<String, NotifyConfig> all = new HashMap<>();
-        config.vrrp().instances().forEach(instance -> all.put(instance.name(), instance.hooks()));
-        config.vrrp().groups().forEach(group -> all.put(NotifyEvent.groupSubject(group.name()), group.hooks()));
-        return all;
+        Map<String, NotifyConfig> hooksBySubject = new HashMap<>();
+        config.vrrp().instances().forEach(instance -> hooksBySubject.put(instance.name(), instance.hooks()));
+        config.vrrp()
+                .groups()
+                .forEach(group -> hooksBySubject.put(NotifyEvent.groupSubject(group.name()), group.hooks()));
+        return hooksBySubject;
     }
 
     /** Queues the configured hooks for this transition. */
     public void transition(NotifyEvent event) {
         NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.NONE);
         // As in keepalived, hooks for a specific state get no extra arguments, so they can be any program.
-        add(event, hooksForState(config, event.state()), List.of(), config.longestWait());
-        add(event, config.any(), event.arguments(), config.longestWait());
+        enqueue(event, hooksForState(config, event.state()), List.of(), config.longestWait());
+        enqueue(event, config.any(), event.arguments(), config.longestWait());
     }
 
-    /** Queues the hooks of a MASTER that has outlasted a rival. Those of transitions may not be safe to repeat. */
+    /**
+     * Queues the hooks for the end of a split brain, in which a competing MASTER has stepped down. The regular
+     * MASTER hooks are not run again, because they may not be idempotent.
+     */
     public void rivalGone(NotifyEvent event) {
         NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.NONE);
-        add(event, config.rivalGone(), List.of(), config.longestWait());
+        enqueue(event, config.rivalGone(), List.of(), config.longestWait());
     }
 
-    private void add(NotifyEvent event, List<Hook> wanted, List<String> arguments, Duration wait) {
-        if (!wanted.isEmpty()) {
+    private void enqueue(NotifyEvent event, List<Hook> hooksToRun, List<String> arguments, Duration maxWait) {
+        if (!hooksToRun.isEmpty()) {
             queues.computeIfAbsent(event.subject(), name -> new HookQueue(name, capacity, counters, mayForce))
-                    .add(event, wanted, arguments, wait);
+                    .add(event, hooksToRun, arguments, maxWait);
         }
     }
 
@@ -90,7 +103,7 @@ public final class NotifyHooks {
         };
     }
 
-    /** The hook results so far. */
+    /** Returns the hook results since the agent started. */
     public HookCounters.Totals totals() {
         return counters.totals(hooks);
     }
@@ -102,9 +115,9 @@ public final class NotifyHooks {
      */
     public void close(Duration timeout) throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
-        List<HookQueue> all = new ArrayList<>(queues.values());
-        all.forEach(HookQueue::close);
-        for (HookQueue queue : all) {
+        List<HookQueue> openQueues = new ArrayList<>(queues.values());
+        openQueues.forEach(HookQueue::close);
+        for (HookQueue queue : openQueues) {
             queue.awaitEnd(deadline - System.nanoTime());
         }
     }

@@ -1,5 +1,6 @@
 /**
- * Notify hooks: what is run when an instance changes its state.
+ * Notifies other programs of VRRP state changes, through scripts (hooks) and a named pipe. Both are compatible
+ * with keepalived.
  */
 @NullMarked
 package dev.holdfast.agent.notify;

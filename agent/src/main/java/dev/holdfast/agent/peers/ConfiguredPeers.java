@@ -8,16 +8,18 @@ import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The addresses of the other agents, and the number of agents. Only members count.
+ * The addresses at which {@link PeerMessenger} connects to other agents. Only members of the cluster count
+ * towards its size; agents that were merely discovered are contacted, but not counted.
  *
- * @param counting the other agents that are members
- * @param found other possible agents, which can be asked but do not count
- * @param configured how many agents count, this one included
- * @param members the other members
+ * @param counting the addresses of the other members
+ * @param found other addresses where an agent may run: seeds, Swarm nodes and VRRP routers
+ * @param configured the number of members, including this agent
+ * @param members the members other than this agent
  */
 record ConfiguredPeers(
         Set<InetSocketAddress> counting, Set<InetSocketAddress> found, int configured, List<Member> members) {
@@ -29,45 +31,46 @@ record ConfiguredPeers(
     }
 
     /**
-     * Works out which agents count and which can only be asked.
+     * Computes the addresses from the member list and from discovery.
      *
-     * @param self this agent's name
-     * @param others addresses that the Swarm or VRRP names
-     * @param isSelf whether this agent listens at an address
+     * @param localName this agent's name
+     * @param candidates the addresses of Swarm nodes and VRRP routers
+     * @param isSelf tests whether an address is this agent's own
      */
     static ConfiguredPeers of(
             PeersConfig config,
-            String self,
+            String localName,
             MemberList list,
-            Collection<InetAddress> others,
+            Collection<InetAddress> candidates,
             Predicate<InetSocketAddress> isSelf) {
         int port = config.listen().getPort();
         List<Member> members = list.members().stream()
-                .filter(member -> !member.name().equals(self))
+                .filter(member -> !member.name().equals(localName))
                 .toList();
-        List<InetSocketAddress> ofMembers = members.stream()
+        List<InetSocketAddress> memberEndpoints = members.stream()
                 .flatMap(member -> member.details().endpoints().stream())
                 .toList();
-        Set<InetSocketAddress> counting = new LinkedHashSet<>(ofMembers);
-        counting.removeIf(isSelf);
-        Set<InetSocketAddress> found = new LinkedHashSet<>();
-        // A seed may have another address by now. It is only needed to find the others.
+        Set<InetSocketAddress> memberAddresses = new LinkedHashSet<>(memberEndpoints);
+        memberAddresses.removeIf(isSelf);
+        Set<InetSocketAddress> discovered = new LinkedHashSet<>();
+        // Seeds are only used to find the first member, because their configured addresses may be out of date.
         if (members.isEmpty()) {
-            found.addAll(config.seeds());
+            discovered.addAll(config.seeds());
         }
-        found.addAll(withPort(others, port));
-        found.removeIf(address -> isSelf.test(address)
+        discovered.addAll(withPort(candidates, port));
+        discovered.removeIf(address -> isSelf.test(address)
                 || list.forgot(address.getAddress())
-                || counting.stream().anyMatch(one -> one.getAddress().equals(address.getAddress())));
+                || memberAddresses.stream()
+                        .anyMatch(member -> member.getAddress().equals(address.getAddress())));
         // This agent counts itself even if it is not listed. Too high a count is safe; too low a count is not.
-        return new ConfiguredPeers(counting, found, members.size() + 1, members);
+        return new ConfiguredPeers(memberAddresses, discovered, members.size() + 1, members);
     }
 
-    /** {@return all addresses to connect to} */
+    /** Returns all addresses to connect to. */
     Set<InetSocketAddress> all() {
-        Set<InetSocketAddress> all = new LinkedHashSet<>(counting);
-        all.addAll(found);
-        return all;
+        Set<InetSocketAddress> addresses = new LinkedHashSet<>(counting);
+        addresses.addAll(found);
+        return addresses;
     }
 
     private static List<InetSocketAddress> withPort(Collection<InetAddress> addresses, int port) {
@@ -77,13 +80,12 @@ record ConfiguredPeers(
                 .toList();
     }
 
-    /** {@return the name of the member at an address; empty if there is none} */
-    String nameAt(InetSocketAddress address) {
+    /** Returns the name of the member that listens at this address, if any. */
+    Optional<String> nameAt(InetSocketAddress address) {
         return members.stream()
                 .filter(member -> member.details().port() == address.getPort()
                         && member.details().has(address.getAddress()))
                 .map(Member::name)
-                .findFirst()
-                .orElse("");
+                .findFirst();
     }
 }

@@ -29,7 +29,14 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps this agent's copy of the {@link MemberList}, in memory and on disk. Thread-safe. */
+/**
+ * Holds this agent's replica of the {@link MemberList}: the cluster's hosts, shared settings and allowed service
+ * addresses. Operator commands change the replica, {@link PeerMessenger} merges the other agents' replicas into
+ * it, and each change is saved to the state folder.
+ *
+ * <p>The list is tied to the tokens (cluster secrets) under which it was written. When a token is retired, the
+ * list is rebuilt, because whoever held that token could have forged entries. This class is thread-safe.
+ */
 public final class Membership {
     private static final String FILE = "members";
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
@@ -37,7 +44,7 @@ public final class Membership {
     private final Supplier<StateFolder> folder;
 
     /** The list that each connected agent sent last. */
-    private final Map<String, MemberList> heard = new HashMap<>();
+    private final Map<String, MemberList> peerLists = new HashMap<>();
 
     private volatile MemberList list = MemberList.EMPTY;
 
@@ -45,44 +52,46 @@ public final class Membership {
     private Set<String> tokenIds = Set.of();
 
     /** The ids of the tokens that the configuration accepts. */
-    private Set<String> acceptedIds = Set.of();
+    private Set<String> acceptedTokenIds = Set.of();
 
-    /** The ids of the tokens that it has stopped accepting. */
-    private final Set<String> retiredIds = new HashSet<>();
+    /** The ids of the tokens that the configuration accepted in the past, but no longer does. */
+    private final Set<String> retiredTokenIds = new HashSet<>();
 
-    /** The members that have answered since the channel opened, and so have an accepted token. */
-    private final Set<String> verified = new HashSet<>();
+    /** The members that have connected since the channel opened, which proves that they have an accepted token. */
+    private final Set<String> verifiedMembers = new HashSet<>();
 
     private Consumer<Change> listener = _ -> {};
     private boolean loaded;
     private boolean maintenance;
     private boolean saved = true;
-    private Surroundings around = new Surroundings("", Set.of(), Set.of(), Set.of());
+    private Surroundings network = new Surroundings("", Set.of(), Set.of(), Set.of());
 
     /**
-     * What the agent sees now.
+     * The other hosts that this agent currently knows about.
      *
-     * @param self its name
-     * @param connected the agents that it can ask
-     * @param routers the other hosts that take part in VRRP, as far as it knows
-     * @param seeds where the configuration says that members are
+     * @param self this agent's name
+     * @param connected the names of the connected agents
+     * @param routers the other hosts that are known to take part in VRRP
+     * @param seeds the configured addresses for finding the first member
      */
     record Surroundings(String self, Set<String> connected, Set<InetAddress> routers, Set<InetAddress> seeds) {}
 
     /**
-     * A change of the list.
+     * A change of the member list.
      *
-     * @param news false if this host only catches up with what the others have announced already
-     * @param running the agents that answer, this one first
+     * @param news false if users need no notice, for example because this host is only catching up after a restart
+     * @param running this agent's name, followed by the names of the connected agents
      */
     public record Change(MemberList before, MemberList after, boolean news, List<String> running) {}
 
-    /** @param folder not used by an agent without a secret */
+    /**
+     * Creates an empty replica. The state folder is opened lazily, because an agent without a token never needs it.
+     */
     public Membership(Supplier<StateFolder> folder) {
         this.folder = folder;
     }
 
-    /** {@return the current list} */
+    /** Returns the current list without taking the lock. */
     public MemberList list() {
         return list;
     }
@@ -92,23 +101,26 @@ public final class Membership {
         listener = next;
     }
 
-    /** The content of the file. */
+    /** The content of the state file. */
     record Saved(Set<String> tokenIds, Set<String> retiredIds, MemberList list) {}
 
-    /** {@return the list, if it belongs to one of these secrets} A host must not carry it into another cluster. */
+    /**
+     * Returns the list, and loads it from disk on the first call. Returns an empty list if it was written under none
+     * of these secrets, so that a host never carries its list into another cluster.
+     */
     public synchronized MemberList listFor(List<ClusterSecret> secrets) {
         if (!loaded) {
-            Saved read = Objects.requireNonNullElse(
+            Saved state = Objects.requireNonNullElse(
                     folder.get().loadOrNull(FILE, Saved.class), new Saved(Set.of(), Set.of(), MemberList.EMPTY));
             loaded = true;
-            tokenIds = read.tokenIds();
-            retiredIds.addAll(read.retiredIds());
-            list = read.list();
+            tokenIds = state.tokenIds();
+            retiredTokenIds.addAll(state.retiredIds());
+            list = state.list();
         }
         return secrets.stream().map(Membership::idOf).anyMatch(tokenIds::contains) ? list : MemberList.EMPTY;
     }
 
-    /** Call it while the channel is closed, before it opens with these secrets. */
+    /** Switches to these secrets. Must be called while the peer channel is closed. */
     synchronized void open(List<ClusterSecret> secrets) {
         MemberList kept = listFor(secrets);
         if (!kept.equals(list)) {
@@ -116,33 +128,34 @@ public final class Membership {
             tokenIds = Set.of();
         }
         list = kept;
-        acceptedIds = secrets.stream().map(Membership::idOf).collect(Collectors.toSet());
-        tokenIds = Stream.concat(tokenIds.stream(), acceptedIds.stream()).collect(Collectors.toSet());
-        retiredIds.removeAll(acceptedIds);
+        acceptedTokenIds = secrets.stream().map(Membership::idOf).collect(Collectors.toSet());
+        tokenIds = Stream.concat(tokenIds.stream(), acceptedTokenIds.stream()).collect(Collectors.toSet());
+        retiredTokenIds.removeAll(acceptedTokenIds);
         saved = false;
-        heard.clear();
-        verified.clear();
+        peerLists.clear();
+        verifiedMembers.clear();
     }
 
     /**
-     * Starts a new list if a token is no longer accepted, because its holder may have planted entries. Call it once the members have had time to reconnect.
+     * Rebuilds the list from the verified members if a token is no longer accepted. Call this only after the members
+     * have had time to reconnect.
      *
-     * @return whether it did
+     * @return whether the list was rebuilt
      */
     synchronized boolean renewIfTokenRetired() {
-        if (tokenIds.equals(acceptedIds)) {
+        if (tokenIds.equals(acceptedTokenIds)) {
             return false;
         }
-        retiredIds.addAll(tokenIds);
-        retiredIds.removeAll(acceptedIds);
-        tokenIds = acceptedIds;
+        retiredTokenIds.addAll(tokenIds);
+        retiredTokenIds.removeAll(acceptedTokenIds);
+        tokenIds = acceptedTokenIds;
         saved = false;
-        store(list().renewed(verified, System.currentTimeMillis()));
-        LOG.warn("Peers: the old token is gone, so the members start anew: {}", new TreeSet<>(verified));
+        store(list().renewed(verifiedMembers, System.currentTimeMillis()));
+        LOG.warn("Peers: the old token is gone, so the members start anew: {}", new TreeSet<>(verifiedMembers));
         return true;
     }
 
-    /** {@return the list as it is sent to another agent} */
+    /** Returns the request that sends this replica to another agent. */
     synchronized PeerRequest.Members offer() {
         return new PeerRequest.Members(list, tokenIds);
     }
@@ -151,38 +164,39 @@ public final class Membership {
         return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
     }
 
-    /** Updates this host's entry, and takes the steps that have become safe. */
-    synchronized void round(Surroundings now, Member.Details own, MemberList.Signing signing) {
-        around = now;
-        heard.keySet().retainAll(now.connected());
+    /** Updates this host's entry, and advances advert signing to the next stage if all members are ready. */
+    synchronized void round(Surroundings view, Member.Details localDetails, MemberList.Signing signing) {
+        network = view;
+        peerLists.keySet().retainAll(view.connected());
         running().stream()
-                .filter(name -> name.equals(now.self()) || list().has(name))
-                .forEach(verified::add);
-        store(list().describe(now.self(), own)
-                .withMaintenance(now.self(), maintenance)
+                .filter(name -> name.equals(view.self()) || list().has(name))
+                .forEach(verifiedMembers::add);
+        store(list().describe(view.self(), localDetails)
+                .withMaintenance(view.self(), maintenance)
                 .atLeast(signing)
                 .finishSigning());
     }
 
-    /** {@return whether an agent is known to have the current list} */
+    /** Returns whether the list that an agent sent last equals the current list. */
     synchronized boolean isKnownTo(String agent) {
-        return list().equals(heard.get(agent));
+        return list().equals(peerLists.get(agent));
     }
 
-    /** {@return the list after merging another agent's} */
-    synchronized MemberList merge(String from, MemberList theirs, Set<String> theirTokenIds) {
-        boolean catchesUp =
-                heard.isEmpty() && (list().has(from) || !around.seeds().isEmpty());
-        heard.put(from, theirs);
-        if (Collections.disjoint(theirTokenIds, retiredIds)) {
-            store(list().merge(theirs), !catchesUp);
+    /** Merges another agent's replica into this one, and returns the result. */
+    synchronized MemberList merge(String from, MemberList remoteList, Set<String> remoteTokenIds) {
+        boolean isCatchingUp =
+                peerLists.isEmpty() && (list().has(from) || !network.seeds().isEmpty());
+        peerLists.put(from, remoteList);
+        if (Collections.disjoint(remoteTokenIds, retiredTokenIds)) {
+            store(list().merge(remoteList), !isCatchingUp);
         } else if (!list().has(from)) {
             // That agent has not renewed its list yet, so only its own entry can be trusted.
-            theirs.entry(from).ifPresent(own -> store(list().join(from, own.details())));
+            remoteList.entry(from).ifPresent(entry -> store(list().join(from, entry.details())));
         }
         return list();
     }
 
+    /** Adds a host that runs {@code holdfast join}. */
     synchronized PeerReply join(PeerRequest.Join host) {
         store(list().join(host.name(), host.details()));
         return list().has(host.name())
@@ -190,34 +204,30 @@ public final class Membership {
                 : new PeerReply.Refused(PeerRefusal.TOO_MANY.label(), "the list of members is full");
     }
 
-    /** {@return the agents that answer now, with this one} */
+    /** Returns this agent's name, followed by the names of the connected agents. */
     synchronized List<String> running() {
-        return Stream.concat(Stream.of(around.self()), around.connected().stream())
+        return Stream.concat(Stream.of(network.self()), network.connected().stream())
                 .toList();
     }
 
     /**
-     * Removes a host that is gone.
+     * Removes a host permanently, for {@code holdfast forget}.
      *
-     * @param host its name or address
-     * @param named the hosts that the priorities name
-     * @throws ControlException if it is unknown, or still runs
+     * @param host the host's name or address
+     * @param configuredNames the host names in the configured priorities, which can be removed even if they never joined
+     * @throws ControlException if the host is unknown, or its agent is still running
      */
-    public synchronized void forget(String host, Set<String> named) throws ControlException {
+    public synchronized void forget(String host, Set<String> configuredNames) throws ControlException {
         Endpoint endpoint = Endpoint.parse(host, PeersConfig.PORT);
         InetAddress address = endpoint == null ? null : endpoint.address();
         MemberList next = list();
-        if (address != null
-                && !next.knows(address)
-                && (around.routers().contains(address) || around.seeds().contains(address))) {
-            // It never had an agent here. The entry tells all members not to wait for one.
-            String text = address.getHostAddress();
-            next = next.join(
-                    text.replaceAll("[:%]", "-"),
-                    new Member.Details(List.of(text), PeersConfig.PORT, List.of(), 0, false));
+        // A host that never joined gets an entry to mark as removed, so that no member keeps waiting for it.
+        if (address != null && !next.knows(address) && isRouterOrSeed(address)) {
+            String literal = address.getHostAddress();
+            next = next.join(literal.replaceAll("[:%]", "-"), placeholderDetails(List.of(literal)));
         }
-        if (named.contains(host) && next.entry(host).isEmpty()) {
-            next = next.join(host, new Member.Details(List.of(), PeersConfig.PORT, List.of(), 0, false));
+        if (configuredNames.contains(host) && next.entry(host).isEmpty()) {
+            next = next.join(host, placeholderDetails(List.of()));
         }
         String name = next.entries().stream()
                 .filter(entry -> entry.name().equals(host)
@@ -233,34 +243,42 @@ public final class Membership {
         requireChanged(!list().has(name));
     }
 
+    private boolean isRouterOrSeed(InetAddress address) {
+        return network.routers().contains(address) || network.seeds().contains(address);
+    }
+
+    private static Member.Details placeholderDetails(List<String> addresses) {
+        return new Member.Details(addresses, PeersConfig.PORT, List.of(), /* priority= */ 0, false);
+    }
+
     /**
      * Starts signing the adverts on all members.
      *
      * @throws ControlException if a host is known that might not understand them
      */
     public synchronized void sign() throws ControlException {
-        List<String> strangers = around.routers().stream()
+        List<String> nonMembers = network.routers().stream()
                 .filter(router -> !list().knows(router))
                 .map(InetAddress::getHostAddress)
                 .sorted()
                 .toList();
-        if (!strangers.isEmpty()) {
+        if (!nonMembers.isEmpty()) {
             throw new ControlException(
-                    "not-joined: " + String.join(", ", strangers)
+                    "not-joined: " + String.join(", ", nonMembers)
                             + " takes part in VRRP and is no member. Run holdfast join there, or holdfast forget here if it is gone");
         }
-        List<String> silent = list().members().stream()
+        List<String> unreachable = list().members().stream()
                 .map(Member::name)
                 .filter(name -> !running().contains(name))
                 .toList();
-        if (!silent.isEmpty()) {
-            throw new ControlException("host-silent: " + String.join(", ", silent)
+        if (!unreachable.isEmpty()) {
+            throw new ControlException("host-silent: " + String.join(", ", unreachable)
                     + " does not answer. Start Holdfast there, or run holdfast forget here if it is gone");
         }
         store(list().atLeast(MemberList.Signing.STARTED));
     }
 
-    /** Lets labels name an address, on all members. */
+    /** Allows services to claim this virtual address with the {@code holdfast.address} label, on all members. */
     public synchronized void allow(InetAddress address, int routerId) throws ControlException {
         store(list().allow(address, routerId));
         if (!list().allows(address)) {
@@ -268,7 +286,7 @@ public final class Membership {
         }
     }
 
-    /** Takes that back. */
+    /** Reverts {@link #allow}. */
     public synchronized void disallow(InetAddress address) throws ControlException {
         if (!list().allows(address)) {
             throw new ControlException("unknown-address: " + address.getHostAddress()
@@ -280,25 +298,26 @@ public final class Membership {
 
     /** Changes a setting on all members. */
     public synchronized void set(SettingKey key, String value) throws ControlException {
-        store(list().set(key, value, around.self(), System.currentTimeMillis()));
+        store(list().set(key, value, network.self(), System.currentTimeMillis()));
         requireChanged(list().setting(key).orElseThrow().value().equals(value));
     }
 
-    /** Gives a setting its first value, which loses against every {@link #set}. */
+    /** Sets a default value. Its timestamp is 0, so every {@link #set} on any host overrides it. */
     synchronized void initialize(SettingKey key, String value) {
         if (list().setting(key).isEmpty()) {
-            store(list().set(key, value, around.self(), 0), false);
+            store(list().set(key, value, network.self(), 0), false);
         }
     }
 
     /** Records in this host's entry whether it is in maintenance. */
     public synchronized void setMaintenance(boolean on) {
         maintenance = on;
-        if (list().has(around.self())) {
-            store(list().withMaintenance(around.self(), on));
+        if (list().has(network.self())) {
+            store(list().withMaintenance(network.self(), on));
         }
     }
 
+    /** Fails if a change had no effect, which happens when an entry was forged with the maximum version number. */
     private static void requireChanged(boolean changed) throws ControlException {
         if (!changed) {
             throw new ControlException(
@@ -310,15 +329,16 @@ public final class Membership {
         store(next, true);
     }
 
-    /** A list that can't be saved is still used, because adverts depend on it. */
-    private void store(MemberList next, boolean news) {
+    /** Saves and publishes a list. If saving fails the list is still used, because VRRP adverts depend on it. */
+    private void store(MemberList next, boolean shouldAnnounce) {
         MemberList before = list();
         if (saved && next.equals(before)) {
             return;
         }
         for (Member entry : next.entries()) {
-            if (entry.generation()
-                    > before.entry(entry.name()).map(Member::generation).orElse(0L)) {
+            long previousGeneration =
+                    before.entry(entry.name()).map(Member::generation).orElse(0L);
+            if (entry.generation() > previousGeneration) {
                 LOG.info("Peers: {} {}", entry.name(), entry.present() ? "has joined" : "is forgotten");
             }
         }
@@ -327,8 +347,8 @@ public final class Membership {
                     "Peers: signed adverts are {}",
                     next.signing() == MemberList.Signing.REQUIRED ? "required" : "sent");
         }
-        saved = folder.get().trySave(FILE, new Saved(tokenIds, retiredIds, next));
+        saved = folder.get().trySave(FILE, new Saved(tokenIds, retiredTokenIds, next));
         list = next;
-        listener.accept(new Change(before, next, news, running()));
+        listener.accept(new Change(before, next, shouldAnnounce, running()));
     }
 }

@@ -44,24 +44,27 @@ import java.util.zip.InflaterInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes messages as JSON: {@code {"type": "Reach", "body": {...}}}. The type is the record's simple name. It supports
- * every record of the sealed interfaces whose components are strings, numbers, booleans, enums, lists or records. A
- * missing, out-of-range or wrongly typed field makes a message malformed. Unknown fields are ignored, because they may
- * come from a newer version.
+ * Converts {@link PeerRequest}s and {@link PeerReply}s to and from JSON of the form
+ * {@code {"type": "Report", "body": {...}}}. The type is the record's simple name, and the body holds its
+ * components.
+ *
+ * <p>Input comes from other hosts, so decoding is strict and bounded: a missing, out-of-range or wrongly typed
+ * field makes a message malformed. Unknown fields are ignored, because they may come from a newer version.
  */
 public final class PeerCodec {
     private static final String TYPE = "type";
     private static final String BODY = "body";
     private static final int MAX_DEPTH = 16;
+    private static final int MAX_ERROR_LENGTH = 160;
 
-    /** Enough for the status of an agent with 255 instances. */
+    /** The limit for a decompressed document, which is enough for the status of an agent with 255 instances. */
     private static final int MAX_DOCUMENT_BYTES = 512 << 10;
 
-    /** Enough for the longest normal message. A message made of brackets would take 25 times its length in memory. */
+    /** The limit for JSON tokens. Without it, a message made of brackets would take 25 times its length in memory. */
     private static final int MAX_TOKENS = 16_000;
 
-    private static final Map<String, Class<? extends PeerRequest>> REQUESTS = byName(PeerRequest.class);
-    private static final Map<String, Class<? extends PeerReply>> REPLIES = byName(PeerReply.class);
+    private static final Map<String, Class<? extends PeerRequest>> REQUESTS = typesByName(PeerRequest.class);
+    private static final Map<String, Class<? extends PeerReply>> REPLIES = typesByName(PeerReply.class);
 
     private static final JsonMapper JSON = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()
@@ -88,14 +91,14 @@ public final class PeerCodec {
                 }
             })
             .addModule(new SimpleModule()
-                    .addDeserializer(String.class, new PlainText())
-                    .addSerializer(PeerReply.Document.class, new Compress())
-                    .addDeserializer(PeerReply.Document.class, new Expand()))
+                    .addDeserializer(String.class, new SanitizingDeserializer())
+                    .addSerializer(PeerReply.Document.class, new DocumentSerializer())
+                    .addDeserializer(PeerReply.Document.class, new DocumentDeserializer()))
             .build();
 
     private static final Pattern BETWEEN_WORDS = Pattern.compile("(?<=[a-z])(?=[A-Z])");
 
-    /** Java keeps nothing of a record's components, and finding them costs more than all the rest of a message. */
+    /** Caches each record's components. The JDK does not, and the reflection costs more than decoding a message. */
     private static final ClassValue<List<Part>> PARTS = new ClassValue<>() {
         @Override
         protected List<Part> computeValue(Class<?> type) {
@@ -110,7 +113,7 @@ public final class PeerCodec {
     private record Envelope(String type, Object body) {}
 
     /** Sanitizes strings from peers, because they appear in logs and on terminals. */
-    private static final class PlainText extends StringDeserializer {
+    private static final class SanitizingDeserializer extends StringDeserializer {
         private static final long serialVersionUID = 1L;
 
         @Override
@@ -119,18 +122,20 @@ public final class PeerCodec {
         }
     }
 
-    private static final class Compress extends JsonSerializer<PeerReply.Document> {
+    /** Writes an embedded JSON document deflated and in Base64, so that a large status fits into one frame. */
+    private static final class DocumentSerializer extends JsonSerializer<PeerReply.Document> {
         @Override
-        public void serialize(PeerReply.Document document, JsonGenerator to, SerializerProvider provider)
+        public void serialize(PeerReply.Document document, JsonGenerator generator, SerializerProvider provider)
                 throws IOException {
             try (InputStream bytes = new DeflaterInputStream(
                     new ByteArrayInputStream(document.json().getBytes(StandardCharsets.UTF_8)))) {
-                to.writeBinary(bytes.readAllBytes());
+                generator.writeBinary(bytes.readAllBytes());
             }
         }
     }
 
-    private static final class Expand extends JsonDeserializer<PeerReply.Document> {
+    /** Inflates an embedded JSON document, with a size limit against decompression bombs. */
+    private static final class DocumentDeserializer extends JsonDeserializer<PeerReply.Document> {
         @Override
         public PeerReply.Document deserialize(JsonParser parser, DeserializationContext context) throws IOException {
             try (InputStream bytes =
@@ -146,7 +151,7 @@ public final class PeerCodec {
 
     private PeerCodec() {}
 
-    /** The text is not a valid message. */
+    /** Signals that a text is not a valid message. */
     public static final class UnreadableException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -157,18 +162,18 @@ public final class PeerCodec {
             this.refusal = refusal;
         }
 
-        /** {@return {@link PeerRefusal#MALFORMED} or {@link PeerRefusal#UNKNOWN_REQUEST}} */
+        /** Returns {@link PeerRefusal#MALFORMED} or {@link PeerRefusal#UNKNOWN_REQUEST}. */
         public PeerRefusal refusal() {
             return refusal;
         }
     }
 
-    /** {@return the request as JSON} */
+    /** Encodes a request as JSON. */
     public static String encode(PeerRequest request) {
         return write(request);
     }
 
-    /** {@return the reply as JSON} */
+    /** Encodes a reply as JSON. {@link PeerReply.NoAnswer} represents a local failure and is rejected. */
     public static String encode(PeerReply reply) {
         if (reply instanceof PeerReply.NoAnswer) {
             throw new IllegalArgumentException("NoAnswer must not be sent");
@@ -176,17 +181,17 @@ public final class PeerCodec {
         return write(reply);
     }
 
-    /** {@return the parsed request} */
+    /** Decodes and validates a request. */
     public static PeerRequest request(String text) throws UnreadableException {
         return read(text, REQUESTS);
     }
 
-    /** {@return the parsed reply; never {@link PeerReply.NoAnswer}} */
+    /** Decodes and validates a reply. The result is never a {@link PeerReply.NoAnswer}. */
     public static PeerReply reply(String text) throws UnreadableException {
         return read(text, REPLIES);
     }
 
-    /** {@return the name of a message's kind, for metrics, e.g. {@code reach}} */
+    /** Returns the request's type as a metric label, for example {@code reach}. */
     public static String label(PeerRequest request) {
         return BETWEEN_WORDS
                 .matcher(request.getClass().getSimpleName())
@@ -194,7 +199,7 @@ public final class PeerCodec {
                 .toLowerCase(Locale.ROOT);
     }
 
-    private static <T> Map<String, Class<? extends T>> byName(Class<T> sealed) {
+    private static <T> Map<String, Class<? extends T>> typesByName(Class<T> sealed) {
         return Arrays.stream(sealed.getPermittedSubclasses())
                 .filter(kind -> kind.isRecord() && kind != PeerReply.NoAnswer.class)
                 .map(kind -> kind.<T>asSubclass(sealed))
@@ -231,11 +236,11 @@ public final class PeerCodec {
     }
 
     /** Rejects null where the JSpecify annotations forbid it. Jackson ignores them. */
-    private static void requireComplete(@Nullable Object value, String where) throws UnreadableException {
+    private static void requireComplete(@Nullable Object value, String path) throws UnreadableException {
         if (value instanceof Collection<?> items) {
             for (Object item : items) {
-                requirePresent(item, where);
-                requireComplete(item, where);
+                requirePresent(item, path);
+                requireComplete(item, path);
             }
         }
         if (!(value instanceof Record)) {
@@ -243,7 +248,7 @@ public final class PeerCodec {
         }
         for (Part each : PARTS.get(value.getClass())) {
             Object part = componentValue(value, each.component());
-            String name = where + "." + each.component().getName();
+            String name = path + "." + each.component().getName();
             if (!each.optional()) {
                 requirePresent(part, name);
             }
@@ -251,9 +256,9 @@ public final class PeerCodec {
         }
     }
 
-    private static void requirePresent(@Nullable Object value, String where) throws UnreadableException {
+    private static void requirePresent(@Nullable Object value, String path) throws UnreadableException {
         if (value == null) {
-            throw malformed(where + " is missing");
+            throw malformed(path + " is missing");
         }
     }
 
@@ -272,6 +277,6 @@ public final class PeerCodec {
     /** Shortens a message that may quote a peer's input to one line. */
     private static String firstLine(String text) {
         String line = Printable.shortLine(text.lines().findFirst().orElse(""));
-        return line.length() <= 160 ? line : line.substring(0, 160) + "...";
+        return line.length() <= MAX_ERROR_LENGTH ? line : line.substring(0, MAX_ERROR_LENGTH) + "...";
     }
 }

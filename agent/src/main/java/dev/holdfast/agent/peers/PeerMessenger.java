@@ -49,31 +49,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Talks to the other agents: exchanges reports once a second, and sends and answers requests. Without a token, the
- * channel is not loaded and there are no peers.
+ * Runs the protocol between agents on top of a {@link PeerChannel}. A background thread discovers the other
+ * agents, exchanges an {@link AgentReport} with each of them once a second, and synchronizes the
+ * {@link MemberList}. Healing sends its own requests through the {@link Peers} interface.
+ *
+ * <p>Without a cluster token the channel is never opened, and there are no peers.
  */
 public final class PeerMessenger implements Peers, AutoCloseable {
     /** The time between reports. */
     public static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
 
-    private static final Duration JUST_EXCHANGED = Duration.ofMillis(900);
+    /** An exchange carries both agents' reports, so none is started if the peer's report is younger than this. */
+    private static final Duration FRESH_REPORT_AGE = Duration.ofMillis(900);
+
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
-    /** A survey lists all interfaces, and a Docker host has one for each container. */
-    private static final int QUIET_ROUNDS_PER_SURVEY = 5;
+    /**
+     * While nothing changes, discovery runs only every few rounds. It lists all network interfaces, and a Docker
+     * host has one for each container.
+     */
+    private static final int STABLE_ROUNDS_PER_DISCOVERY = 5;
 
     /** How long the members have to reconnect after a token was retired. */
     private static final Duration RENEWAL_DELAY = Duration.ofSeconds(15);
 
-    /** Short, because shutdown waits for it. */
-    private static final Duration GOODBYE_TIMEOUT = Duration.ofMillis(500);
+    /** The timeout for announcements. It is short, because shutdown waits for it. */
+    private static final Duration ANNOUNCE_TIMEOUT = Duration.ofMillis(500);
 
+    private static final PeerReply ACKNOWLEDGED = new PeerReply.Done("");
     private static final Logger LOG = LoggerFactory.getLogger(PeerMessenger.class);
 
     private final PeerRequestHandler requestHandler;
-    private final Supplier<AgentReport> own;
-    private final Supplier<Set<InetAddress>> local;
-    private final Supplier<Set<InetAddress>> swarm;
+    private final Supplier<AgentReport> localReport;
+    private final Supplier<Set<InetAddress>> hostAddresses;
+    private final Supplier<Set<InetAddress>> swarmAddresses;
     private final Membership membership;
     private final ThisHost host;
     private final PeerCounters counters = new PeerCounters();
@@ -82,76 +91,75 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private final Set<String> reportsInFlight = ConcurrentHashMap.newKeySet();
     private final Set<String> reportsDue = ConcurrentHashMap.newKeySet();
-    private final Semaphore wake = new Semaphore(0);
+    private final Semaphore wakeUps = new Semaphore(0);
     private volatile @Nullable Settings settings;
     private volatile @Nullable PeerChannel channel;
-    private volatile ConfiguredPeers configuredPeers = ConfiguredPeers.EMPTY;
+    private volatile ConfiguredPeers peerAddresses = ConfiguredPeers.EMPTY;
 
     private volatile String fault = "";
     private volatile boolean closed;
     private @Nullable Thread thread;
-    private @Nullable Cluster surveyed;
-    private long quietRounds;
+    private @Nullable DiscoveryInputs lastDiscoveryInputs;
+    private long stableRounds;
     private long openedNanos;
 
-    /** What the member list needs from the rest of the agent. */
+    /** The messenger's access to this host's VRRP engine and configuration. */
     public interface ThisHost {
-        /** Makes the adverts follow the list; {@return this host's entry after that} */
+        /** Applies the member list to the VRRP instances, and returns this host's up-to-date entry. */
         Member.Details follow(MemberList list);
 
         /** Called when another agent reports a change in its containers, its routers or its probes. */
         default void peerServingChanged() {}
 
-        /** {@return the hosts whose adverts were accepted last} */
+        /** Returns the addresses of the current MASTERs of the instances in which this host is BACKUP. */
         Set<InetAddress> masters();
 
-        /** {@return the hosts that were last heard to sign adverts with the token} */
+        /** Returns the latest senders of adverts that were signed with the cluster's token. */
         Set<InetAddress> signers();
 
-        /** {@return the alert URL for a cluster that has none yet} */
+        /** Returns the alert URL to use if the cluster has none yet. */
         Optional<URI> initialAlertUrl();
 
-        /** {@return the settings for a host that joins} */
+        /** Returns the part of the configuration that a joining host copies. */
         SharedSettings settings() throws ConfigException;
     }
 
-    /** The configured settings. */
+    /** The arguments of the latest {@link #apply}. */
     private record Settings(
             String node, PeersConfig config, List<InetAddress> unicastPeers, Set<InetAddress> virtualAddresses) {
-        boolean sameChannelAs(@Nullable Settings other) {
-            return other != null
-                    && node.equals(other.node)
+        boolean usesSameChannelAs(Settings other) {
+            return node.equals(other.node)
                     && config.listen().equals(other.config.listen())
                     && config.secrets().equals(other.config.secrets());
         }
     }
 
-    /** What a round knows without a survey. */
-    private record Cluster(Settings settings, MemberList list, List<PeerState> peers) {
-        boolean isWhole() {
+    /** The state that is cheap to read in each round. A change in it triggers discovery. */
+    private record DiscoveryInputs(Settings settings, MemberList list, List<PeerState> peers) {
+        boolean isFullyConnected() {
             return !peers.isEmpty() && peers.stream().allMatch(PeerState::connected);
         }
     }
 
     /**
-     * Does nothing until the first {@link #apply}.
+     * Creates a messenger that is idle until the first {@link #apply}.
      *
-     * @param requestHandler answers the others, see {@link PeerRequestRouter}
-     * @param own this agent's report
-     * @param local this host's addresses
-     * @param swarm where the Swarm's nodes are, see {@link SwarmAddresses}
+     * @param requestHandler handles the requests that are not about membership; see {@link PeerRequestRouter}
+     * @param localReport supplies this agent's current report
+     * @param hostAddresses supplies this host's addresses
+     * @param swarmAddresses supplies the addresses of the Swarm's nodes; see {@link SwarmAddresses}
      */
     public PeerMessenger(
             PeerRequestHandler requestHandler,
-            Supplier<AgentReport> own,
-            Supplier<Set<InetAddress>> local,
-            Supplier<Set<InetAddress>> swarm,
+            Supplier<AgentReport> localReport,
+            Supplier<Set<InetAddress>> hostAddresses,
+            Supplier<Set<InetAddress>> swarmAddresses,
             Membership membership,
             ThisHost host) {
         this.requestHandler = requestHandler;
-        this.own = own;
-        this.local = local;
-        this.swarm = swarm;
+        this.localReport = localReport;
+        this.hostAddresses = hostAddresses;
+        this.swarmAddresses = swarmAddresses;
         this.membership = membership;
         this.host = host;
     }
@@ -172,27 +180,27 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         if (thread == null && config.isOn()) {
             thread = Thread.ofPlatform().daemon().name("peers").start(this::run);
         }
-        wake.release();
+        wakeUps.release();
     }
 
     private void run() {
-        @Nullable Settings running = null;
+        Settings applied = null;
         while (!closed) {
             Settings current = settings;
             try {
-                if (current != null && !current.sameChannelAs(running)) {
+                if (current != null && (applied == null || !current.usesSameChannelAs(applied))) {
                     reopen(current);
-                    running = current;
+                    applied = current;
                 }
                 if (current != null) {
-                    round(current);
+                    runRound(current);
                 }
             } catch (RuntimeException e) {
                 LOG.error("Peers: a round failed; trying again", e);
             }
             try {
-                if (wake.tryAcquire(REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-                    wake.drainPermits();
+                if (wakeUps.tryAcquire(REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                    wakeUps.drainPermits();
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -204,7 +212,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private synchronized void reopen(Settings current) {
         closeChannel();
         if (closed || !current.config().isOn()) {
-            configuredPeers = ConfiguredPeers.EMPTY;
+            peerAddresses = ConfiguredPeers.EMPTY;
             return;
         }
         try {
@@ -212,14 +220,14 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     current.node(),
                     current.config().listen(),
                     current.config().secrets(),
-                    this::answer,
+                    this::handleMessage,
                     counters,
                     PeerLimits.DEFAULT);
             membership.open(current.config().secrets());
             channel = newChannel;
             openedNanos = System.nanoTime();
-            // A host that joins must find this one in the list.
-            round(current);
+            // Add this host to the member list before listening, so that a joining host never gets a list without it.
+            runRound(current);
             newChannel.start();
             fault = "";
         } catch (GeneralSecurityException e) {
@@ -228,56 +236,63 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         }
     }
 
-    /** Sends a report to each connected agent. */
-    private void round(Settings current) {
-        PeerChannel open = channel;
-        if (open == null) {
+    /** Runs discovery if it is due, and starts an exchange with each connected agent that needs one. */
+    private void runRound(Settings current) {
+        PeerChannel openChannel = channel;
+        if (openChannel == null) {
             return;
         }
-        List<PeerState> states = open.peers();
+        List<PeerState> states = openChannel.peers();
         if (System.nanoTime() - openedNanos > RENEWAL_DELAY.toNanos() && membership.renewIfTokenRetired()) {
             reports.all().stream()
                     .map(Hosts.Host::name)
                     .filter(name -> !membership.list().has(name))
                     .forEach(reports::forget);
         }
-        Cluster cluster = new Cluster(current, membership.list(), states);
-        if (!cluster.isWhole() || !cluster.equals(surveyed) || ++quietRounds % QUIET_ROUNDS_PER_SURVEY == 0) {
-            survey(current, states);
-            open.connect(configuredPeers.all());
-            surveyed = cluster;
+        DiscoveryInputs inputs = new DiscoveryInputs(current, membership.list(), states);
+        boolean stable = inputs.isFullyConnected() && inputs.equals(lastDiscoveryInputs);
+        if (!stable || ++stableRounds % STABLE_ROUNDS_PER_DISCOVERY == 0) {
+            discoverPeers(current, states);
+            openChannel.connect(peerAddresses.all());
+            lastDiscoveryInputs = inputs;
         }
         connectedNames(states).stream()
                 .filter(name -> reportsDue.contains(name)
-                        || !reports.cameWithin(name, JUST_EXCHANGED)
+                        || !reports.cameWithin(name, FRESH_REPORT_AGE)
                         || !membership.isKnownTo(name))
                 .filter(reportsInFlight::add)
-                .forEach(name -> Thread.startVirtualThread(() -> sendReport(name)));
+                .forEach(name -> Thread.startVirtualThread(() -> syncWith(name)));
     }
 
     /** Updates the members and the addresses to connect to, from the interfaces, the routers and the Swarm. */
-    private void survey(Settings current, List<PeerState> states) {
+    private void discoverPeers(Settings current, List<PeerState> states) {
         reports.makeRoom(
                 states.stream().map(PeerState::name).filter(Objects::nonNull).collect(Collectors.toSet()));
-        Set<InetAddress> localAddresses = local.get();
+        Set<InetAddress> localAddresses = hostAddresses.get();
         int port = current.config().listen().getPort();
-        Set<InetAddress> others = new HashSet<>(swarm.get());
-        others.removeAll(current.virtualAddresses());
+        Set<InetAddress> candidates = new HashSet<>(swarmAddresses.get());
+        candidates.removeAll(current.virtualAddresses());
         Predicate<InetSocketAddress> isLocal =
                 address -> address.getPort() == port && localAddresses.contains(address.getAddress());
-        Endpoint inSwarm = Endpoint.parse(own.get().nodeAddress(), port);
-        others.remove(inSwarm == null ? null : inSwarm.address());
+        Endpoint localNode = Endpoint.parse(localReport.get().nodeAddress(), port);
+        candidates.remove(localNode == null ? null : localNode.address());
+        Set<InetAddress> routers = findOtherRouters(current, localAddresses);
+        candidates.addAll(routers);
+        updateMembers(current, connectedNames(states), routers);
+        peerAddresses = ConfiguredPeers.of(current.config(), current.node(), membership.list(), candidates, isLocal);
+    }
+
+    /** Returns the other hosts that are known to take part in VRRP. */
+    private Set<InetAddress> findOtherRouters(Settings current, Set<InetAddress> localAddresses) {
         Set<InetAddress> routers = new HashSet<>(host.masters());
         if (membership.list().entries().size() < 2) {
-            // A MASTER that has lost its list hears nobody, and would believe that it is alone.
+            // A MASTER that has lost its member list knows no other MASTER, so signed adverts are its only lead.
             routers.addAll(host.signers());
         }
         routers.addAll(current.unicastPeers());
         routers.removeAll(localAddresses);
         routers.removeAll(current.virtualAddresses());
-        others.addAll(routers);
-        updateMembers(current, connectedNames(states), routers);
-        configuredPeers = ConfiguredPeers.of(current.config(), current.node(), membership.list(), others, isLocal);
+        return routers;
     }
 
     private static Set<String> connectedNames(List<PeerState> states) {
@@ -293,7 +308,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 .map(InetSocketAddress::getAddress)
                 .collect(Collectors.toSet());
         MemberList before = membership.list();
-        // After a loss of the state folder the channel refuses this host. Unless it signs, so does VRRP: two MASTERs.
+        // A host that has lost its state folder no longer knows that the cluster signs adverts. It must resume
+        // signing, or the other hosts would reject its adverts and there would be two MASTERs.
         boolean missedSigning =
                 before.signing() == MemberList.Signing.OFF && !host.signers().isEmpty();
         membership.round(
@@ -308,31 +324,34 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 .forEach(reports::forget);
     }
 
-    private void sendReport(String name) {
+    /** Exchanges reports with an agent if that is due, and member lists if they differ. */
+    private void syncWith(String name) {
         try {
-            // The answer to its report has carried this agent's. One exchange serves both.
-            if (reportsDue.remove(name) || !reports.cameWithin(name, JUST_EXCHANGED)) {
+            if (reportsDue.remove(name) || !reports.cameWithin(name, FRESH_REPORT_AGE)) {
                 var _ = report(name, REPORT_TIMEOUT);
             }
             if (!membership.isKnownTo(name)
                     && ask(name, membership.offer(), REPORT_TIMEOUT)
-                            instanceof PeerReply.Members(MemberList theirs, Set<String> tokenIds)) {
-                merge(name, theirs, tokenIds);
+                            instanceof PeerReply.Members(MemberList remoteList, Set<String> tokenIds)) {
+                merge(name, remoteList, tokenIds);
             }
         } finally {
             reportsInFlight.remove(name);
             if (reportsDue.contains(name)) {
-                wake.release();
+                wakeUps.release();
             }
         }
     }
 
-    /** News does not wait for the next round: a new unicast peer must get adverts before it becomes MASTER. */
-    private void merge(String from, MemberList theirs, Set<String> tokenIds) {
+    /**
+     * Merges an agent's member list. A change starts the next round immediately, because a new unicast peer must
+     * receive adverts before it times out and becomes MASTER.
+     */
+    private void merge(String from, MemberList remoteList, Set<String> tokenIds) {
         MemberList before = membership.list();
-        MemberList after = membership.merge(from, theirs, tokenIds);
+        MemberList after = membership.merge(from, remoteList, tokenIds);
         if (!after.equals(before)) {
-            wake.release();
+            wakeUps.release();
         }
     }
 
@@ -340,7 +359,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         return isOff() ? 0 : membership.list().members().size();
     }
 
-    /** {@return whether the configuration has no channel} */
+    /** Returns whether the channel is disabled because the configuration has no token. */
     public boolean isOff() {
         Settings current = settings;
         return current != null && !current.config().isOn();
@@ -348,9 +367,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     @Override
     public Hosts hosts() {
-        PeerChannel open = channel;
-        List<PeerState> states = open == null ? List.of() : open.peers();
-        Set<String> counted = new HashSet<>();
+        PeerChannel openChannel = channel;
+        List<PeerState> states = openChannel == null ? List.of() : openChannel.peers();
+        Set<String> memberNames = new HashSet<>();
         Map<InetAddress, String> byAddress = new HashMap<>();
         for (PeerState state : states) {
             String name = state.name();
@@ -359,15 +378,16 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             }
         }
         if (!isOff()) {
-            membership.list().members().forEach(member -> counted.add(member.name()));
+            membership.list().members().forEach(member -> memberNames.add(member.name()));
         }
-        return new Hosts(isOff(), configured(), reports.all(), counted, byAddress);
+        return new Hosts(isOff(), configured(), reports.all(), memberNames, byAddress);
     }
 
     @Override
-    public Optional<AgentReport> report(String agent, Duration within) {
-        return ask(agent, new PeerRequest.Report(own.get()), within) instanceof PeerReply.Report(AgentReport theirs)
-                ? Optional.of(theirs)
+    public Optional<AgentReport> report(String agent, Duration timeout) {
+        return ask(agent, new PeerRequest.Report(localReport.get()), timeout)
+                        instanceof PeerReply.Report(AgentReport report)
+                ? Optional.of(report)
                 : Optional.empty();
     }
 
@@ -385,11 +405,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     private PeerReply exchange(String agent, PeerRequest request, Duration timeout) {
-        PeerChannel open = channel;
-        if (open == null) {
+        PeerChannel openChannel = channel;
+        if (openChannel == null) {
             return new PeerReply.NoAnswer("the channel between the agents is not open");
         }
-        return switch (open.ask(agent, PeerCodec.encode(request), timeout)) {
+        return switch (openChannel.ask(agent, PeerCodec.encode(request), timeout)) {
             case ChannelResponse.None(PeerRefusal reason, String detail) ->
                 new PeerReply.NoAnswer(detail.isEmpty() ? reason.text() : reason.text() + ": " + detail);
             case ChannelResponse.Answer(String body) -> decodeReply(agent, body);
@@ -404,12 +424,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             counters.count(e.refusal());
             return new PeerReply.NoAnswer(e.refusal().text() + ": " + e.getMessage());
         }
-        if (reply instanceof PeerReply.Report(AgentReport theirs)) {
-            if (!theirs.agent().equals(agent)) {
+        if (reply instanceof PeerReply.Report(AgentReport report)) {
+            if (!report.agent().equals(agent)) {
                 counters.count(PeerRefusal.BAD_NAME);
                 return new PeerReply.NoAnswer("it reported for another agent");
             }
-            recordReport(theirs);
+            recordReport(report);
         }
         return reply;
     }
@@ -422,60 +442,65 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     /** Sends this agent's report to all connected agents without waiting for the next round. Never blocks. */
     public void reportNow() {
-        PeerChannel open = channel;
-        if (open != null) {
-            reportsDue.addAll(connectedNames(open.peers()));
-            wake.release();
+        PeerChannel openChannel = channel;
+        if (openChannel != null) {
+            reportsDue.addAll(connectedNames(openChannel.peers()));
+            wakeUps.release();
         }
     }
 
-    /** Called on a thread of the channel. */
-    private String answer(String from, String text) {
+    /** Decodes and handles an incoming request, and encodes the reply. Runs on a thread of the channel. */
+    private String handleMessage(String from, String text) {
         PeerReply reply;
         try {
-            PeerRequest request = PeerCodec.request(text);
-            if (request instanceof PeerRequest.Report(AgentReport theirReport)) {
-                if (!theirReport.agent().equals(from)) {
-                    return PeerCodec.encode(refused(PeerRefusal.BAD_NAME, "a report for another agent"));
-                }
-                recordReport(theirReport);
-            }
-            if (request instanceof PeerRequest.Leaving || request instanceof PeerRequest.HandedOver) {
-                reports.recordGoodbye(from, request instanceof PeerRequest.Leaving);
-                return PeerCodec.encode(new PeerReply.Done(""));
-            }
-            if (request instanceof PeerRequest.BackInService) {
-                reports.backInService(from);
-                return PeerCodec.encode(new PeerReply.Done(""));
-            }
-            reply = answer(from, request);
+            reply = handleRequest(from, PeerCodec.request(text));
         } catch (PeerCodec.UnreadableException e) {
-            reply = refused(e.refusal(), String.valueOf(e.getMessage()));
+            reply = refuse(e.refusal(), String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
             LOG.error("Peers: a request from {} failed", from, e);
             reply = new PeerReply.Refused("failed", "the request could not be carried out");
         }
-        String answer = PeerCodec.encode(
-                reply instanceof PeerReply.NoAnswer(String detail)
-                        ? new PeerReply.Refused("no-answer", detail)
-                        : reply);
-        int bytes = answer.getBytes(StandardCharsets.UTF_8).length;
-        return bytes <= PeerLimits.DEFAULT.frameBytes()
-                ? answer
-                : PeerCodec.encode(refused(PeerRefusal.TOO_LARGE, "the answer has " + bytes + " bytes"));
+        if (reply instanceof PeerReply.NoAnswer(String detail)) {
+            reply = new PeerReply.Refused("no-answer", detail);
+        }
+        String encoded = PeerCodec.encode(reply);
+        int bytes = encoded.getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > PeerLimits.DEFAULT.frameBytes()) {
+            return PeerCodec.encode(refuse(PeerRefusal.TOO_LARGE, "the answer has " + bytes + " bytes"));
+        }
+        return encoded;
     }
 
-    private PeerReply answer(String from, PeerRequest request) {
+    private PeerReply handleRequest(String from, PeerRequest request) {
         return switch (request) {
-            case PeerRequest.Members(MemberList theirs, Set<String> tokenIds) -> {
-                merge(from, theirs, tokenIds);
+            case PeerRequest.Report(AgentReport report) -> {
+                if (!report.agent().equals(from)) {
+                    yield refuse(PeerRefusal.BAD_NAME, "a report for another agent");
+                }
+                recordReport(report);
+                yield requestHandler.answer(from, request);
+            }
+            case PeerRequest.Leaving _ -> {
+                reports.recordShutdown(from);
+                yield ACKNOWLEDGED;
+            }
+            case PeerRequest.HandedOver _ -> {
+                reports.recordHandOver(from);
+                yield ACKNOWLEDGED;
+            }
+            case PeerRequest.BackInService _ -> {
+                reports.backInService(from);
+                yield ACKNOWLEDGED;
+            }
+            case PeerRequest.Members(MemberList remoteList, Set<String> tokenIds) -> {
+                merge(from, remoteList, tokenIds);
                 PeerRequest.Members merged = membership.offer();
                 yield new PeerReply.Members(merged.mine(), merged.tokenIds());
             }
             case PeerRequest.Settings _ -> sharedSettings();
             case PeerRequest.Join join -> {
                 PeerReply reply = membership.join(join);
-                wake.release();
+                wakeUps.release();
                 yield reply;
             }
             default -> requestHandler.answer(from, request);
@@ -492,76 +517,79 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         }
     }
 
-    private PeerReply refused(PeerRefusal refusal, String detail) {
+    private PeerReply refuse(PeerRefusal refusal, String detail) {
         counters.count(refusal);
         return new PeerReply.Refused(refusal.label(), detail);
     }
 
-    /** {@return the status of the channel and of the other agents} */
+    /** Returns the state of the channel and of the other agents, for {@code holdfast status}. */
     public PeersStatus status() {
-        PeerChannel open = channel;
+        PeerChannel openChannel = channel;
         Settings current = settings;
         if (current == null || !current.config().isOn()) {
             return PeersStatus.OFF;
         }
-        String currentFault = open == null ? fault : open.fault();
-        ConfiguredPeers known = configuredPeers;
+        String currentFault = openChannel == null ? fault : openChannel.fault();
+        ConfiguredPeers addresses = peerAddresses;
+        Map<String, Long> refusalsByLabel = counters.all().entrySet().stream()
+                .collect(Collectors.toMap(entry -> entry.getKey().label(), Map.Entry::getValue));
+        boolean signingPending = current.config().signAdverts() == HoldfastConfig.SignAdverts.AUTO
+                && membership.list().signing() != MemberList.Signing.REQUIRED;
+        List<PeerState> states = openChannel == null ? List.of() : openChannel.peers();
         return new PeersStatus(
                 true,
                 currentFault.isEmpty()
                         ? "listening at " + PeerStatusRows.text(current.config().listen())
                         : currentFault,
-                known.configured(),
-                PeerStatusRows.of(open == null ? List.of() : open.peers(), known, reports.all(), System.nanoTime()),
+                addresses.configured(),
+                PeerStatusRows.of(states, addresses, reports.all(), System.nanoTime()),
                 requests.all(),
-                counters.all().entrySet().stream()
-                        .collect(Collectors.toMap(each -> each.getKey().label(), Map.Entry::getValue)),
-                current.config().signAdverts() == HoldfastConfig.SignAdverts.AUTO
-                        && membership.list().signing() != MemberList.Signing.REQUIRED);
+                refusalsByLabel,
+                signingPending);
     }
 
     private void closeChannel() {
         announce(new PeerRequest.Leaving());
-        PeerChannel open = channel;
+        PeerChannel openChannel = channel;
         channel = null;
-        if (open != null) {
-            open.close();
+        if (openChannel != null) {
+            openChannel.close();
         }
     }
 
     /**
-     * Tells the other agents that this host is going into maintenance, so they expect it back. Blocks for up to
-     * {@link #GOODBYE_TIMEOUT}.
+     * Notifies the other agents that this host has handed its addresses over on purpose, so that they treat an
+     * outage as planned. Blocks for up to {@link #ANNOUNCE_TIMEOUT}.
      */
     public void announceHandOver() {
         announce(new PeerRequest.HandedOver());
     }
 
-    /** Takes {@link #announceHandOver} back. */
+    /** Notifies the other agents that the planned outage of {@link #announceHandOver} is over. */
     public void announceBackInService() {
         announce(new PeerRequest.BackInService());
     }
 
-    /** Sends the member list to the other agents now. Blocks for up to {@link #GOODBYE_TIMEOUT}. */
+    /** Sends the member list to the other agents now. Blocks for up to {@link #ANNOUNCE_TIMEOUT}. */
     public void announceMembers() {
         announce(membership.offer());
     }
 
     private void announce(PeerRequest announcement) {
-        PeerChannel open = channel;
-        if (open == null) {
+        PeerChannel openChannel = channel;
+        if (openChannel == null) {
             return;
         }
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            connectedNames(open.peers())
-                    .forEach(name -> threads.execute(() -> ask(name, announcement, GOODBYE_TIMEOUT)));
+            connectedNames(openChannel.peers())
+                    .forEach(name -> threads.execute(() -> ask(name, announcement, ANNOUNCE_TIMEOUT)));
         }
     }
 
     @Override
     public synchronized void close() {
         closed = true;
-        wake.release();
+        wakeUps.release();
         closeChannel();
     }
 }

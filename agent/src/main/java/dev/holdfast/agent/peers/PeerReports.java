@@ -10,15 +10,21 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Keeps the rows of {@link Hosts}. Thread-safe. */
+/**
+ * Stores the latest {@link AgentReport} of each other agent, and its announcements of planned outages.
+ * {@link PeerMessenger} fills this table, and healing reads it as {@link Hosts}. This class is thread-safe.
+ */
 final class PeerReports {
 
-    /** More agents than any cluster has. Anyone with the token could invent unlimited names. */
+    /** Bounds the table, because anyone with the cluster's token could invent any number of agent names. */
     private static final int MAX_AGENTS = 256;
 
     private final SortedMap<String, Hosts.Host> hosts = new TreeMap<>();
 
-    /** Stores a report, and returns whether the part that addresses depend on has changed. */
+    /**
+     * Stores a report. Returns whether its {@link AgentReport#serving} part has changed, which may require a virtual
+     * address to move.
+     */
     synchronized boolean recordReport(AgentReport report) {
         Hosts.Host before = hosts.get(report.agent());
         Moment now = HealClock.system().moment();
@@ -36,27 +42,33 @@ final class PeerReports {
         }
     }
 
-    /** Drops an agent that is no member any more. */
+    /** Removes an agent that is no longer a member. */
     synchronized void forget(String agent) {
         hosts.remove(agent);
     }
 
-    /** Records that an agent is shutting down, or that it has handed over its address at an operator's request. */
-    synchronized void recordGoodbye(String agent, boolean isShutdown) {
-        Moment now = HealClock.system().moment();
-        hosts.computeIfPresent(agent, (_, host) -> isShutdown ? host.leaves(now) : host.handsOver(now));
+    /** Records that an agent is shutting down cleanly. */
+    synchronized void recordShutdown(String agent) {
+        hosts.computeIfPresent(
+                agent, (_, host) -> host.leaves(HealClock.system().moment()));
     }
 
-    synchronized boolean cameWithin(String agent, Duration time) {
+    /** Records that an agent has handed its addresses over at an operator's request. */
+    synchronized void recordHandOver(String agent) {
+        hosts.computeIfPresent(
+                agent, (_, host) -> host.handsOver(HealClock.system().moment()));
+    }
+
+    synchronized boolean cameWithin(String agent, Duration maxAge) {
         Hosts.Host host = hosts.get(agent);
-        return host != null && host.heard().isWithin(time, HealClock.system().moment());
+        return host != null && host.heard().isWithin(maxAge, HealClock.system().moment());
     }
 
     synchronized List<Hosts.Host> all() {
         return List.copyOf(hosts.values());
     }
 
-    /** Notes that an agent's maintenance is over, so that its loss is no longer taken for a planned one. */
+    /** Records that an agent's maintenance is over, so that a later outage no longer counts as planned. */
     synchronized void backInService(String agent) {
         hosts.computeIfPresent(agent, (_, host) -> host.backInService());
     }

@@ -10,13 +10,14 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Answers the requests of other agents: for this agent's report, and whether it reaches a manager. Passes the other
- * requests to the part that they are for.
+ * Handles two kinds of requests from other agents: for this agent's report, and for a check whether a Swarm
+ * manager is reachable from this host. All other requests are delegated.
  *
- * @param own this agent's report
- * @param managers the known managers; only these are probed, so that nobody can scan ports through this agent
- * @param probe checks whether a manager answers
- * @param others answers the rest
+ * @param own supplies this agent's current report
+ * @param managers supplies the known managers; only these are probed, so that nobody can scan ports through this
+ *     agent
+ * @param probe checks whether a manager is reachable
+ * @param others handles all other requests
  */
 public record PeerRequestRouter(
         Supplier<AgentReport> own, Supplier<Set<Endpoint>> managers, ManagerProbe probe, PeerRequestHandler others)

@@ -4,6 +4,7 @@ import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.world.Hosts;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
@@ -15,74 +16,90 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
-/** Builds the peer table for the status: one row per agent, even if it has several addresses. */
+/**
+ * Builds the table of other agents for {@code holdfast status}. It has one row per agent, even if the agent has
+ * several addresses.
+ */
 final class PeerStatusRows {
     private PeerStatusRows() {}
 
+    /**
+     * Combines connection states, reports and the member list into rows, sorted by name.
+     *
+     * @param nowNanos the current {@link System#nanoTime}, for the age of the reports
+     */
     static List<PeersStatus.Peer> of(
-            List<PeerState> states, ConfiguredPeers known, List<Hosts.Host> heard, long nowNanos) {
-        Set<InetSocketAddress> counting = known.counting();
-        Map<String, Hosts.Host> reports =
-                heard.stream().collect(Collectors.toMap(one -> one.report().agent(), Function.identity()));
-        Map<String, PeersStatus.Peer> rows = new TreeMap<>();
-        states.stream()
+            List<PeerState> states, ConfiguredPeers addresses, List<Hosts.Host> hosts, long nowNanos) {
+        Set<InetSocketAddress> memberAddresses = addresses.counting();
+        Map<String, Hosts.Host> hostsByName =
+                hosts.stream().collect(Collectors.toMap(Hosts.Host::name, Function.identity()));
+        // The first row for a name wins, so prefer a member's address, and then a connected one.
+        Comparator<PeerState> preferredFirst = Comparator.comparing(
+                        (PeerState state) -> !memberAddresses.contains(state.address()))
+                .thenComparing(state -> !state.connected());
 
-                // Prefer a member's address, then one that is connected.
-                .sorted(Comparator.comparing((PeerState state) -> !counting.contains(state.address()))
-                        .thenComparing(state -> !state.connected()))
-                .forEach(state -> {
-                    String name = state.name() == null ? known.nameAt(state.address()) : state.name();
-                    rows.putIfAbsent(
-                            name.isEmpty() ? " " + text(state.address()) : name,
-                            row(
-                                    name,
-                                    text(state.address()),
-                                    counting.contains(state.address()),
-                                    state,
-                                    Optional.ofNullable(reports.get(name)),
-                                    nowNanos));
-                });
-        reports.forEach(
-                (name, report) -> rows.putIfAbsent(name, row(name, "", false, null, Optional.of(report), nowNanos)));
-        known.members()
-                .forEach(member -> rows.putIfAbsent(
-                        member.name(), row(member.name(), "", true, null, Optional.empty(), nowNanos)));
+        Map<String, PeersStatus.Peer> rows = new TreeMap<>();
+        for (PeerState state : states.stream().sorted(preferredFirst).toList()) {
+            Optional<String> name = Optional.ofNullable(state.name()).or(() -> addresses.nameAt(state.address()));
+            // The leading space sorts addresses without a name first.
+            String key = name.orElse(" " + text(state.address()));
+            boolean isMember = memberAddresses.contains(state.address());
+            rows.putIfAbsent(key, row(name, isMember, Optional.of(state), name.map(hostsByName::get), nowNanos));
+        }
+        // Add the agents for which no address is known.
+        for (Hosts.Host host : hosts) {
+            rows.putIfAbsent(
+                    host.name(),
+                    row(
+                            Optional.of(host.name()),
+                            /* isMember= */ false,
+                            Optional.empty(),
+                            Optional.of(host),
+                            nowNanos));
+        }
+        for (Member member : addresses.members()) {
+            rows.putIfAbsent(
+                    member.name(),
+                    row(
+                            Optional.of(member.name()),
+                            /* isMember= */ true,
+                            Optional.empty(),
+                            Optional.empty(),
+                            nowNanos));
+        }
         return List.copyOf(rows.values());
     }
 
     private static PeersStatus.Peer row(
-            String name,
-            String address,
-            boolean counts,
-            @Nullable PeerState state,
-            Optional<Hosts.Host> heard,
+            Optional<String> name,
+            boolean isMember,
+            Optional<PeerState> state,
+            Optional<Hosts.Host> host,
             long nowNanos) {
+        Optional<AgentReport> report = host.map(Hosts.Host::report);
+        Optional<Long> reportAgeSeconds =
+                host.map(Hosts.Host::heard).map(time -> TimeUnit.NANOSECONDS.toSeconds(nowNanos - time.nanos()));
         return new PeersStatus.Peer(
-                name,
-                address,
-                counts,
-                state != null && state.connected(),
-                heard.map(one -> TimeUnit.NANOSECONDS.toSeconds(
-                                nowNanos - one.heard().nanos()))
-                        .orElse(null),
-                heard.map(Hosts.Host::report).map(AgentReport::master).orElse(false),
-                heard.map(Hosts.Host::report)
-                        .map(AgentReport::state)
-                        .map(Enum::name)
-                        .orElse(""),
-                state == null ? "its address is unknown" : reason(state));
+                name.orElse(""),
+                state.map(PeerState::address).map(PeerStatusRows::text).orElse(""),
+                isMember,
+                state.map(PeerState::connected).orElse(false),
+                reportAgeSeconds.orElse(null),
+                report.map(AgentReport::master).orElse(false),
+                report.map(AgentReport::state).map(Enum::name).orElse(""),
+                state.map(PeerStatusRows::describeFailure).orElse("its address is unknown"));
     }
 
-    private static String reason(PeerState state) {
+    private static String describeFailure(PeerState state) {
         if (state.connected()) {
             return "";
         }
         PeerRefusal refusal = state.refusal();
-        return refusal == null
-                ? "not connected yet"
-                : refusal.label() + ": " + (state.detail().isEmpty() ? refusal.text() : state.detail());
+        if (refusal == null) {
+            return "not connected yet";
+        }
+        return refusal.label() + ": " + (state.detail().isEmpty() ? refusal.text() : state.detail());
     }
 
     static String text(InetSocketAddress address) {

@@ -4,7 +4,10 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Counts sent requests by type and result. */
+/**
+ * Counts the requests that this agent has sent to other agents, for the status and metrics. This class is
+ * thread-safe.
+ */
 final class RequestCounts {
     private final Map<String, Map<String, Long>> counts = new TreeMap<>();
 
@@ -17,9 +20,10 @@ final class RequestCounts {
         counts.computeIfAbsent(type, _ -> new TreeMap<>()).merge(result, 1L, Long::sum);
     }
 
+    /** Returns a copy of the counts, by request type and then by result label. */
     synchronized Map<String, Map<String, Long>> all() {
-        Map<String, Map<String, Long>> all = new TreeMap<>();
-        counts.forEach((type, results) -> all.put(type, Map.copyOf(results)));
-        return all;
+        Map<String, Map<String, Long>> copy = new TreeMap<>();
+        counts.forEach((type, results) -> copy.put(type, Map.copyOf(results)));
+        return copy;
     }
 }

@@ -14,16 +14,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Remembers the addresses of the Swarm's nodes. Healing needs them when there is no leader, and Docker can't list them
- * then.
+ * Caches the addresses of the Swarm's nodes, where {@link PeerMessenger} looks for other agents. Docker cannot
+ * list the nodes while the Swarm has no leader, which is exactly when the agents need each other.
  */
 public final class SwarmAddresses {
-    private Set<InetAddress> nodes = Set.of();
+    private Set<InetAddress> cachedNodes = Set.of();
 
-    /** {@return the addresses of all nodes last known} */
+    /**
+     * Refreshes the cache if Docker currently lists nodes, and returns the addresses of all known nodes and
+     * managers.
+     *
+     * @param world the healer's current view of the Swarm; empty if healing is disabled
+     */
     public synchronized Set<InetAddress> of(Optional<World> world) {
         Set<InetAddress> listed = world.stream()
-                .flatMap(known -> known.nodes().stream())
+                .flatMap(current -> current.nodes().stream())
                 .map(SwarmNode::address)
                 .map(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
                 .filter(Objects::nonNull)
@@ -31,19 +36,19 @@ public final class SwarmAddresses {
                 .filter(Objects::nonNull)
                 .collect(Collectors.toSet());
         if (!listed.isEmpty()) {
-            nodes = listed;
+            cachedNodes = listed;
         }
-        Set<InetAddress> all = new LinkedHashSet<>(nodes);
-        managers(world).stream().map(Endpoint::address).filter(Objects::nonNull).forEach(all::add);
-        return all;
+        Set<InetAddress> addresses = new LinkedHashSet<>(cachedNodes);
+        managers(world).stream().map(Endpoint::address).filter(Objects::nonNull).forEach(addresses::add);
+        return addresses;
     }
 
-    /** {@return the managers' endpoints, from the engine's list and from the last leader's list} */
+    /** Returns the endpoints of the managers that the local Docker daemon or the last known leader has listed. */
     public static Set<Endpoint> managers(Optional<World> world) {
         return world.stream()
-                .flatMap(known -> Stream.concat(
-                        known.managers().stream(),
-                        known.membership().views().stream().flatMap(List::stream)))
+                .flatMap(current -> Stream.concat(
+                        current.managers().stream(),
+                        current.membership().views().stream().flatMap(List::stream)))
                 .map(Manager::endpoint)
                 .filter(Objects::nonNull)
                 .collect(Collectors.toSet());

@@ -1,4 +1,7 @@
-/** Connects healing to the other agents: their addresses, their reports, and the encoding of messages. */
+/**
+ * The protocol between agents: discovery, the exchange of reports, the replicated member list, and the JSON
+ * encoding of messages. The transport is in the peer-channel module. Start at {@code PeerMessenger}.
+ */
 @NullMarked
 package dev.holdfast.agent.peers;
 

@@ -1,4 +1,4 @@
-/** Runs the agent's periodic work. */
+/** A small scheduler for the agent's periodic background tasks, which retries and reports tasks that fail. */
 @NullMarked
 package dev.holdfast.agent.schedule;
 

@@ -3,22 +3,22 @@ package dev.holdfast.agent.script;
 import java.time.Duration;
 import java.util.List;
 
-/** How one run of a script ended. */
+/** The outcome of running a script with {@link ScriptRunner}. */
 public sealed interface ScriptResult {
-    /** Whether the script exited with status 0. */
+    /** Returns whether the script exited with status 0. */
     default boolean success() {
         return false;
     }
 
-    /** The result in a few words, without secrets. */
+    /** Returns a short description for the public status. It omits the script's output, which may contain secrets. */
     String describe();
 
-    /** The last lines that it wrote to stderr, each in at most {@link StderrTail#LONGEST_LINE} printable characters. */
+    /** Returns the last lines of the script's stderr, sanitized and truncated by {@link StderrTail}. */
     default List<String> errors() {
         return List.of();
     }
 
-    /** The result for the log, including a failed script's last line on stderr. */
+    /** Returns a description for the log, which includes the last line of a failed script's stderr. */
     default String explain() {
         return success() || errors().isEmpty() ? describe() : describe() + ": " + errors().getLast();
     }
@@ -26,8 +26,7 @@ public sealed interface ScriptResult {
     /**
      * The script exited before its timeout.
      *
-     * @param status the exit status; 128 + N where signal N ended it
-     * @param errors see {@link #errors}
+     * @param status the exit status, or 128 + N if signal N killed the script
      */
     record Exited(int status, List<String> errors) implements ScriptResult {
         @Override
@@ -45,12 +44,7 @@ public sealed interface ScriptResult {
         }
     }
 
-    /**
-     * The script and its children were killed at the timeout.
-     *
-     * @param limit the time it was given
-     * @param errors see {@link #errors}
-     */
+    /** The script and its children were killed at the timeout. */
     record TimedOut(Duration limit, List<String> errors) implements ScriptResult {
         @Override
         public String describe() {
@@ -59,9 +53,10 @@ public sealed interface ScriptResult {
     }
 
     /**
-     * The script was not run: it forces a new Swarm cluster, or it would run as root and another user can change it.
+     * The script was refused, because it runs {@code docker swarm init --force-new-cluster}, or because it would run
+     * as root although another user can modify it.
      *
-     * @param reason that it was not run, and why
+     * @param reason the complete message for the user
      */
     record Unsafe(String reason) implements ScriptResult {
         @Override
@@ -70,11 +65,7 @@ public sealed interface ScriptResult {
         }
     }
 
-    /**
-     * The script could not be started.
-     *
-     * @param reason why not
-     */
+    /** The script could not be started, for example because the program or its user does not exist. */
     record NotStarted(String reason) implements ScriptResult {
         @Override
         public String describe() {

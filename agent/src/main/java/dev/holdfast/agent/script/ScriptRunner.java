@@ -26,16 +26,17 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * Runs a {@link Command} with a timeout. Each script gets its own process group, so its children can be killed with it.
- * As under keepalived, it inherits the service's environment. The end of its stderr is kept.
+ * Runs a user's check script or hook with a timeout. Each script gets its own process group, so that its
+ * children can be killed with it. As under keepalived, scripts inherit the agent's environment. Stdout is
+ * discarded, and the end of stderr is kept for the log.
  */
 public final class ScriptRunner {
-    /** The launcher's note of the limit of open files, before Java raised it. */
-    private static final String OPEN_FILES = "HOLDFAST_OPEN_FILES";
+    /** The variable in which the launcher saves the original open-file limit, before the JVM raises it. */
+    private static final String OPEN_FILES_VARIABLE = "HOLDFAST_OPEN_FILES";
 
-    /** Meant for the agent alone. A daemon that a hook starts would take them for its own. */
+    /** Variables that scripts must not inherit, because a daemon started by a hook would apply them to itself. */
     private static final Set<String> AGENT_VARIABLES = Set.of(
-            OPEN_FILES,
+            OPEN_FILES_VARIABLE,
             "NOTIFY_SOCKET",
             "WATCHDOG_PID",
             "WATCHDOG_USEC",
@@ -48,28 +49,27 @@ public final class ScriptRunner {
     private static final Duration STDERR_WAIT = Duration.ofMillis(100);
 
     /** The first preparation loads classes, which must not count as a hang under a very short timeout. */
-    private static final Duration MIN_PREPARATION = Duration.ofSeconds(2);
+    private static final Duration MIN_PREPARATION_TIMEOUT = Duration.ofSeconds(2);
 
     private ScriptRunner() {}
 
     /**
-     * What a command gets besides its arguments.
+     * The standard input and the additional environment variables of a command.
      *
-     * @param text its standard input; short enough for a pipe's buffer, so that writing never blocks
+     * @param text the standard input; it must fit into a pipe's buffer, so that writing never blocks
      */
     public record Input(String text, Map<String, String> environment) {}
 
     /**
-     * Runs the command on the calling thread; blocks until the process is gone.
+     * Runs a command and blocks until its process has exited.
      *
-     * @param user whom to run it as; empty for the agent's own user
-     * @param writers who may have write access to it if it runs as root
-     * @param mayForce whether it runs even if it forces a new Swarm cluster
-     * @param timeout when it is killed
-     * @param outcome receives the result once: when the script exits, or at the timeout, even if the kernel can't kill
-     *     it
-     * @throws InterruptedException if the thread was interrupted; the script and its children are killed, and
-     *     {@code outcome} is not called
+     * @param user the user to run as, or empty for the agent's own user
+     * @param writers who may have write access to a script that runs as root
+     * @param mayForce whether to allow a script that runs {@code docker swarm init --force-new-cluster}
+     * @param timeout the time after which the script is killed
+     * @param onResult receives the result once: when the script exits, or at the timeout even if it cannot be killed
+     * @throws InterruptedException if the thread was interrupted; the script and its children are then killed, and
+     *     no result is reported
      */
     public static void run(
             Command command,
@@ -77,12 +77,12 @@ public final class ScriptRunner {
             ScriptWritePolicy writers,
             boolean mayForce,
             Duration timeout,
-            Consumer<? super ScriptResult> outcome)
+            Consumer<? super ScriptResult> onResult)
             throws InterruptedException {
-        run(command, new Input("", Map.of()), user, writers, mayForce, timeout, outcome);
+        run(command, new Input("", Map.of()), user, writers, mayForce, timeout, onResult);
     }
 
-    /** The same, with input. */
+    /** Runs a command like the other overload, but with standard input and additional environment variables. */
     public static void run(
             Command command,
             Input input,
@@ -90,42 +90,52 @@ public final class ScriptRunner {
             ScriptWritePolicy writers,
             boolean mayForce,
             Duration timeout,
-            Consumer<? super ScriptResult> outcome)
+            Consumer<? super ScriptResult> onResult)
             throws InterruptedException {
-        // Its own thread: a path on a dead mount, or a user in a dead directory service, can block for ever.
+        // Prepare on another thread, because a hung mount or directory service can block a lookup forever.
         FutureTask<List<String>> preparation = new FutureTask<>(() -> prepare(command, user, writers, mayForce));
         Thread preparer = Thread.ofPlatform().daemon().name("script-start").start(preparation);
         boolean ownGroup = findTool("setsid").isPresent();
         Process process;
-        StderrTail errors;
+        StderrTail stderr;
         try {
-            List<String> line =
-                    preparation.get(Math.max(timeout.toNanos(), MIN_PREPARATION.toNanos()), TimeUnit.NANOSECONDS);
-            errors = new StderrTail();
-            try (errors) {
-                process = start(line, input, errors.sink());
+            List<String> argv = preparation.get(
+                    Math.max(timeout.toNanos(), MIN_PREPARATION_TIMEOUT.toNanos()), TimeUnit.NANOSECONDS);
+            stderr = new StderrTail();
+            try (stderr) {
+                process = start(argv, input, stderr.sink());
             }
         } catch (TimeoutException e) {
-            outcome.accept(
+            onResult.accept(
                     new ScriptResult.TimedOut(timeout, List.of("not started: looking up its paths or its user hangs")));
             preparer.join();
             return;
         } catch (ExecutionException e) {
-            String why =
+            String reason =
                     String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage());
-            outcome.accept(
+            onResult.accept(
                     e.getCause() instanceof UnsafeException
-                            ? new ScriptResult.Unsafe(why)
-                            : new ScriptResult.NotStarted(why));
+                            ? new ScriptResult.Unsafe(reason)
+                            : new ScriptResult.NotStarted(reason));
             return;
         } catch (IOException e) {
-            outcome.accept(new ScriptResult.NotStarted(String.valueOf(e.getMessage())));
+            onResult.accept(new ScriptResult.NotStarted(String.valueOf(e.getMessage())));
             return;
         }
+        awaitResult(process, ownGroup, stderr, timeout, onResult);
+    }
+
+    private static void awaitResult(
+            Process process,
+            boolean ownGroup,
+            StderrTail stderr,
+            Duration timeout,
+            Consumer<? super ScriptResult> onResult)
+            throws InterruptedException {
         try {
             if (process.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
                 int status = process.exitValue();
-                outcome.accept(new ScriptResult.Exited(status, errors.lastLines(STDERR_WAIT)));
+                onResult.accept(new ScriptResult.Exited(status, stderr.lastLines(STDERR_WAIT)));
                 return;
             }
         } catch (InterruptedException e) {
@@ -135,22 +145,22 @@ public final class ScriptRunner {
             throw e;
         }
         kill(process, ownGroup);
-        outcome.accept(new ScriptResult.TimedOut(timeout, errors.lastLines(Duration.ZERO)));
+        onResult.accept(new ScriptResult.TimedOut(timeout, stderr.lastLines(Duration.ZERO)));
         process.waitFor();
     }
 
-    /** {@return the command line to start, after checking what the script does and who may change it} */
+    /** Checks the script's content and file permissions, and returns the command line to start. */
     private static List<String> prepare(
             Command command, Optional<String> user, ScriptWritePolicy writers, boolean mayForce)
             throws IOException, UnsafeException {
-        // Read at each run: a script can change without a reload.
+        // Review the script at each run, because it can change without a reload.
         Optional<String> force =
                 mayForce ? Optional.empty() : ScriptReview.of(command).force();
         if (force.isPresent()) {
             throw new UnsafeException("not run: " + force.get()
                     + " forces a new Swarm cluster, and Holdfast heals the Swarm itself [script-not-run]");
         }
-        User runAs = user(user);
+        User runAs = resolveUser(user);
         if (runAs.isRoot() && writers != ScriptWritePolicy.EVERYBODY) {
             UnsafeScriptPath unsafe = UnsafeScriptPath.of(command).orElse(null);
             if (unsafe != null && !writers.accept(unsafe.who())) {
@@ -168,11 +178,11 @@ public final class ScriptRunner {
         }
     }
 
-    private static Process start(List<String> commandLine, Input input, File errors) throws IOException {
+    private static Process start(List<String> commandLine, Input input, File stderr) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(commandLine)
                 .directory(new File("/"))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .redirectError(errors);
+                .redirectError(stderr);
         builder.environment().keySet().removeAll(AGENT_VARIABLES);
         builder.environment().put("PATH", UnsafeScriptPath.SEARCH_PATH);
         builder.environment().putAll(input.environment());
@@ -183,12 +193,12 @@ public final class ScriptRunner {
         try (OutputStream in = process.getOutputStream()) {
             in.write(input.text().getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
-            // It need not read its input.
+            // A script may exit without reading its input.
         }
         return process;
     }
 
-    private static User user(Optional<String> name) throws IOException {
+    private static User resolveUser(Optional<String> name) throws IOException {
         if (name.isEmpty()) {
             int self = Posix.effectiveUser();
             return new User(self, self);
@@ -197,33 +207,34 @@ public final class ScriptRunner {
                 .orElseThrow(() -> new IOException("this host has no user \"" + name.get() + "\""));
     }
 
+    /** Prefixes the command with the util-linux tools that set its session, OOM score, file limit and user. */
     private static List<String> commandLine(Command command, User runAs, Optional<String> setsid) throws IOException {
         if (!Files.exists(command.program())) {
             throw new IOException(command.program() + " does not exist");
         }
-        List<String> line = new ArrayList<>();
-        setsid.ifPresent(line::add);
+        List<String> argv = new ArrayList<>();
+        setsid.ifPresent(argv::add);
         if (isOomProtected()) {
-            findTool("choom").ifPresent(choom -> line.addAll(List.of(choom, "-n", "0", "--")));
+            findTool("choom").ifPresent(choom -> argv.addAll(List.of(choom, "-n", "0", "--")));
         }
-        String openFiles = System.getenv(OPEN_FILES);
+        String openFiles = System.getenv(OPEN_FILES_VARIABLE);
         if (openFiles != null) {
             findTool("prlimit")
-                    .ifPresent(prlimit -> line.addAll(List.of(prlimit, "--nofile=" + openFiles + ":", "--")));
+                    .ifPresent(prlimit -> argv.addAll(List.of(prlimit, "--nofile=" + openFiles + ":", "--")));
         }
         if (runAs.uid() != Posix.effectiveUser() || (runAs.uid() == 0 && runAs.gid() != 0)) {
-            line.addAll(List.of(
+            argv.addAll(List.of(
                     findTool("setpriv").orElseThrow(() -> new IOException("running it as another user needs setpriv")),
                     "--reuid=" + Integer.toUnsignedString(runAs.uid()),
                     "--regid=" + Integer.toUnsignedString(runAs.gid()),
                     "--init-groups",
                     "--"));
         }
-        line.addAll(command.argv());
-        return line;
+        argv.addAll(command.argv());
+        return argv;
     }
 
-    /** Whether this process is protected from the OOM killer. Scripts must not inherit that protection. */
+    /** Returns whether this process is protected from the OOM killer. Scripts must not inherit that protection. */
     private static boolean isOomProtected() {
         try {
             return Files.readString(Path.of("/proc/self/oom_score_adj")).startsWith("-");

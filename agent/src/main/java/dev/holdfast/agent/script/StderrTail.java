@@ -24,7 +24,7 @@ final class StderrTail implements AutoCloseable {
     /** Limits the readers. Each uses a thread and a descriptor for as long as a service started by the script runs. */
     private static final Semaphore READER_SLOTS = new Semaphore(64);
 
-    private static final Pattern COLOURS = Pattern.compile("\u001b\\[[0-9;?]*[ -/]*[@-~]");
+    private static final Pattern ANSI_ESCAPES = Pattern.compile("\u001b\\[[0-9;?]*[ -/]*[@-~]");
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}\\s]+");
 
     private final byte[] tail = new byte[TAIL_BYTES];
@@ -54,7 +54,7 @@ final class StderrTail implements AutoCloseable {
         }
     }
 
-    /** The file for the script's stderr. */
+    /** Returns the file to redirect the script's stderr to; /dev/null if no reader could be started. */
     File sink() {
         return pipe == null ? new File("/dev/null") : pipe.sink();
     }
@@ -72,7 +72,7 @@ final class StderrTail implements AutoCloseable {
         byte[] chunk = new byte[8 * TAIL_BYTES];
         try (source) {
             for (int read = source.read(chunk); read >= 0; read = source.read(chunk)) {
-                keep(chunk, read);
+                append(chunk, read);
             }
         } catch (IOException e) {
             // Nothing more can be read.
@@ -81,16 +81,16 @@ final class StderrTail implements AutoCloseable {
         }
     }
 
-    private synchronized void keep(byte[] chunk, int read) {
-        int fresh = Math.min(read, TAIL_BYTES);
-        int old = Math.min(length, TAIL_BYTES - fresh);
-        System.arraycopy(tail, length - old, tail, 0, old);
-        System.arraycopy(chunk, read - fresh, tail, old, fresh);
-        length = old + fresh;
+    private synchronized void append(byte[] chunk, int read) {
+        int newBytes = Math.min(read, TAIL_BYTES);
+        int retainedBytes = Math.min(length, TAIL_BYTES - newBytes);
+        System.arraycopy(tail, length - retainedBytes, tail, 0, retainedBytes);
+        System.arraycopy(chunk, read - newBytes, tail, retainedBytes, newBytes);
+        length = retainedBytes + newBytes;
     }
 
     /**
-     * The last lines so far that are not blank, without control characters.
+     * Returns the last non-blank lines, without control characters.
      *
      * @param timeout how long to wait for more output
      */
@@ -102,7 +102,8 @@ final class StderrTail implements AutoCloseable {
         synchronized (this) {
             text = new String(tail, 0, length, StandardCharsets.UTF_8);
         }
-        return COLOURS.matcher(text)
+        return ANSI_ESCAPES
+                .matcher(text)
                 .replaceAll("")
                 .lines()
                 .map(line -> UNPRINTABLE.matcher(line).replaceAll(" ").strip())

@@ -1,5 +1,6 @@
 /**
- * Runs commands of the configuration: without a shell, with a deadline, as another user where asked.
+ * Runs the check scripts and hooks of the configuration as child processes: without a shell, with a timeout, and
+ * optionally as another user.
  */
 @NullMarked
 package dev.holdfast.agent.script;

@@ -16,19 +16,19 @@ import org.slf4j.LoggerFactory;
 public final class SystemdNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
 
-    private static final String SOCKET = "NOTIFY_SOCKET";
-    private static final String WATCHDOG = "WATCHDOG_USEC";
-    private static final String WATCHDOG_PROCESS = "WATCHDOG_PID";
+    private static final String NOTIFY_SOCKET = "NOTIFY_SOCKET";
+    private static final String WATCHDOG_USEC = "WATCHDOG_USEC";
+    private static final String WATCHDOG_PID = "WATCHDOG_PID";
 
-    /** Empty if there is no service manager. */
-    private final String socket;
+    /** The address of the notification socket, or empty if there is no service manager. */
+    private final Optional<String> socket;
 
-    private final Optional<Duration> watchdog;
+    private final Optional<Duration> watchdogTimeout;
     private final AtomicBoolean warned = new AtomicBoolean();
 
-    private SystemdNotifier(String socket, Optional<Duration> watchdog) {
+    private SystemdNotifier(Optional<String> socket, Optional<Duration> watchdogTimeout) {
         this.socket = socket;
-        this.watchdog = watchdog;
+        this.watchdogTimeout = watchdogTimeout;
     }
 
     /**
@@ -37,31 +37,32 @@ public final class SystemdNotifier {
      * @param pid this process's id; the watchdog may be meant for another process
      */
     public static SystemdNotifier of(Map<String, String> environment, long pid) {
-        String socket = environment.getOrDefault(SOCKET, "");
-        return new SystemdNotifier(socket, socket.isEmpty() ? Optional.empty() : watchdog(environment, pid));
+        Optional<String> socket =
+                Optional.ofNullable(environment.get(NOTIFY_SOCKET)).filter(address -> !address.isEmpty());
+        return new SystemdNotifier(socket, socket.flatMap(_ -> parseWatchdogTimeout(environment, pid)));
     }
 
-    private static Optional<Duration> watchdog(Map<String, String> environment, long pid) {
-        String process = environment.getOrDefault(WATCHDOG_PROCESS, "");
+    private static Optional<Duration> parseWatchdogTimeout(Map<String, String> environment, long pid) {
+        String watchedPid = environment.getOrDefault(WATCHDOG_PID, "");
         try {
-            long micros = Long.parseLong(environment.getOrDefault(WATCHDOG, "0"));
-            return micros > 0 && (process.isEmpty() || Long.parseLong(process) == pid)
+            long micros = Long.parseLong(environment.getOrDefault(WATCHDOG_USEC, "0"));
+            return micros > 0 && (watchedPid.isEmpty() || Long.parseLong(watchedPid) == pid)
                     ? Optional.of(Duration.ofNanos(Math.multiplyExact(micros, 1_000)))
                     : Optional.empty();
         } catch (NumberFormatException | ArithmeticException e) {
-            LOG.warn("{} or {} is invalid, so there is no watchdog", WATCHDOG, WATCHDOG_PROCESS);
+            LOG.warn("{} or {} is invalid, so there is no watchdog", WATCHDOG_USEC, WATCHDOG_PID);
             return Optional.empty();
         }
     }
 
-    /** Whether there is a service manager to notify. */
+    /** Returns whether there is a service manager to notify. */
     public boolean isPresent() {
-        return !socket.isEmpty();
+        return socket.isPresent();
     }
 
-    /** The time without {@link #alive} after which the service manager kills and restarts the agent. */
+    /** Returns how long the service manager waits for {@link #alive} before it restarts the agent, if at all. */
     public Optional<Duration> watchdog() {
-        return watchdog;
+        return watchdogTimeout;
     }
 
     /** Reports that the agent is running its configuration. */
@@ -69,7 +70,7 @@ public final class SystemdNotifier {
         send("READY=1");
     }
 
-    /** A new configuration is being read; {@link #ready} ends it. */
+    /** Reports that a reload has begun. {@link #ready} reports its end. */
     public void reloading() {
         // The JDK's clock is CLOCK_MONOTONIC, as it must be here (Type=notify-reload, systemd.service(5)).
         send("RELOADING=1\nMONOTONIC_USEC=" + System.nanoTime() / 1_000);
@@ -80,30 +81,26 @@ public final class SystemdNotifier {
         send("STOPPING=1");
     }
 
-    /** Resets the {@link #watchdog} timer. */
+    /** Resets the service manager's watchdog timer. */
     public void alive() {
         send("WATCHDOG=1");
     }
 
-    /**
-     * What the agent is doing.
-     *
-     * @param line for people; one line
-     */
+    /** Sets the line that {@code systemctl status} shows. */
     public void status(String line) {
         send("STATUS=" + line.replace('\n', ' '));
     }
 
     private void send(String text) {
-        if (!isPresent()) {
+        if (socket.isEmpty()) {
             return;
         }
         try {
-            UnixDatagram.send(socket, text);
+            UnixDatagram.send(socket.get(), text);
             warned.set(false);
         } catch (SystemCallException | IllegalArgumentException e) {
             if (!warned.getAndSet(true)) {
-                LOG.warn("Can't notify the service manager at {}: {}", SOCKET, e.getMessage());
+                LOG.warn("Can't notify the service manager at {}: {}", NOTIFY_SOCKET, e.getMessage());
             }
         }
     }

@@ -6,11 +6,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Sends the service manager four keep-alives per watchdog period, and the agent's status when it changes. */
+/**
+ * Sends keep-alives to systemd for as long as the VRRP event loop responds, so that systemd restarts an agent
+ * that hangs. It also sends the agent's status line whenever that changes.
+ */
 public final class SystemdWatchdog implements AutoCloseable {
     private static final Duration PERIOD_WITHOUT_WATCHDOG = Duration.ofMinutes(1);
+    private static final int KEEP_ALIVES_PER_TIMEOUT = 4;
 
-    private final SystemdNotifier manager;
+    private final SystemdNotifier notifier;
     private final BooleanSupplier healthy;
     private final Supplier<String> status;
     private final Duration period;
@@ -19,26 +23,28 @@ public final class SystemdWatchdog implements AutoCloseable {
     private volatile boolean stopping;
     private volatile boolean closed;
 
-    private SystemdWatchdog(SystemdNotifier manager, BooleanSupplier healthy, Supplier<String> status) {
-        this.manager = manager;
+    private SystemdWatchdog(SystemdNotifier notifier, BooleanSupplier healthy, Supplier<String> status) {
+        this.notifier = notifier;
         this.healthy = healthy;
         this.status = status;
-        this.period = manager.watchdog().map(limit -> limit.dividedBy(4)).orElse(PERIOD_WITHOUT_WATCHDOG);
+        this.period = notifier.watchdog()
+                .map(timeout -> timeout.dividedBy(KEEP_ALIVES_PER_TIMEOUT))
+                .orElse(PERIOD_WITHOUT_WATCHDOG);
     }
 
     /**
      * Starts the heartbeat if there is a service manager.
      *
-     * @param healthy whether the event loop answers; may block
-     * @param status one line for people
+     * @param healthy checks whether the VRRP event loop responds; may block
+     * @param status supplies the line that {@code systemctl status} shows
      */
-    public static SystemdWatchdog start(SystemdNotifier manager, BooleanSupplier healthy, Supplier<String> status) {
-        SystemdWatchdog heartbeat = new SystemdWatchdog(manager, healthy, status);
-        if (manager.isPresent()) {
+    public static SystemdWatchdog start(SystemdNotifier notifier, BooleanSupplier healthy, Supplier<String> status) {
+        SystemdWatchdog watchdog = new SystemdWatchdog(notifier, healthy, status);
+        if (notifier.isPresent()) {
             // Use a platform thread: it must run even if all carriers of virtual threads are blocked.
-            Thread.ofPlatform().daemon().name("heartbeat").start(heartbeat::work);
+            Thread.ofPlatform().daemon().name("heartbeat").start(watchdog::run);
         }
-        return heartbeat;
+        return watchdog;
     }
 
     /** Signals that the status may have changed. Never blocks. */
@@ -51,7 +57,7 @@ public final class SystemdWatchdog implements AutoCloseable {
      * interrupt a hand-over.
      */
     public void stopping() {
-        manager.stopping();
+        notifier.stopping();
         stopping = true;
         changes.release();
     }
@@ -62,18 +68,18 @@ public final class SystemdWatchdog implements AutoCloseable {
         changes.release();
     }
 
-    private void work() {
-        long next = System.nanoTime();
+    private void run() {
+        long nextKeepAlive = System.nanoTime();
         while (!closed) {
-            if (System.nanoTime() - next >= 0) {
-                next = System.nanoTime() + period.toNanos();
-                if (manager.watchdog().isPresent() && (stopping || healthy.getAsBoolean())) {
-                    manager.alive();
+            if (System.nanoTime() - nextKeepAlive >= 0) {
+                nextKeepAlive = System.nanoTime() + period.toNanos();
+                if (notifier.watchdog().isPresent() && (stopping || healthy.getAsBoolean())) {
+                    notifier.alive();
                 }
             }
             sendStatusIfChanged();
             try {
-                if (changes.tryAcquire(Math.max(0, next - System.nanoTime()), TimeUnit.NANOSECONDS)) {
+                if (changes.tryAcquire(Math.max(0, nextKeepAlive - System.nanoTime()), TimeUnit.NANOSECONDS)) {
                     changes.drainPermits();
                 }
             } catch (InterruptedException e) {
@@ -83,10 +89,10 @@ public final class SystemdWatchdog implements AutoCloseable {
     }
 
     private void sendStatusIfChanged() {
-        String now = stopping ? "leaving" : status.get();
-        if (!now.equals(lastStatus)) {
-            lastStatus = now;
-            manager.status(now);
+        String currentStatus = stopping ? "leaving" : status.get();
+        if (!currentStatus.equals(lastStatus)) {
+            lastStatus = currentStatus;
+            notifier.status(currentStatus);
         }
     }
 }

@@ -1,4 +1,4 @@
-/** Notifications to a service manager such as systemd. */
+/** Reports readiness, status and watchdog keep-alives to systemd, using the sd_notify(3) protocol. */
 @NullMarked
 package dev.holdfast.agent.systemd;
 

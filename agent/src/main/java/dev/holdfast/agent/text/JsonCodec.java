@@ -39,11 +39,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as JSON, for the control socket, the page and {@code --json}.
- * Each text that it writes is one {@link Printable} line. What it reads is null only where the record allows that.
+ * Converts records to and from JSON for the control socket, the HTTP API and {@code --json} output. Strings may
+ * come from other hosts, so they are sanitized with {@link Printable} in both directions.
  */
 public final class JsonCodec {
-    /** Later times would overflow where they are shown. */
+    /** Bounds parsed timestamps, because larger values would overflow when they are formatted. */
     private static final long MAX_EPOCH_SECONDS = 1L << 40;
 
     /** By default, Jackson would cache thousands of field names that clients invent. */
@@ -54,32 +54,34 @@ public final class JsonCodec {
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
             .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
-            .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::instant))
+            .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::parseInstant))
             .addModule(convert(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis))
             .addModule(convert(Finding.class, Problem.class, Problem::of, Problem::finding))
             .build();
 
     private JsonCodec() {}
 
-    /** {@return the value on one line} */
+    /** Returns the value as a single line of JSON. */
     public static String write(Object value) {
         return tree(value).toString();
     }
 
-    /** {@return the value with its texts as they are, for a file} */
+    /** Returns the value as JSON without sanitizing its strings, for storage in a file. */
     public static String verbatim(Object value) {
         return JSON.valueToTree(value).toString();
     }
 
+    /** Returns the value as pretty-printed JSON. */
     public static String indented(Object value) {
         return tree(value).toPrettyString();
     }
 
+    /** Parses and sanitizes JSON, and binds it to a type. */
     public static <T> T read(String json, Class<T> type) throws IOException {
         return read(parse(json), type);
     }
 
-    /** For other codecs. */
+    /** Binds a tree to a type, and rejects a JSON null. */
     public static <T> T read(JsonNode tree, Class<T> type) throws IOException {
         T value = JSON.treeToValue(tree, type);
         if (value == null) {
@@ -88,17 +90,20 @@ public final class JsonCodec {
         return value;
     }
 
-    /** For other codecs. */
+    /** Parses JSON into a tree with sanitized strings. */
     public static JsonNode parse(String json) throws IOException {
         return filtered(JSON.readTree(json), Printable::line);
     }
 
-    /** For other codecs. */
+    /** Converts a value into a tree with sanitized strings. */
     public static JsonNode tree(Object value) {
         return filtered(JSON.valueToTree(value), Printable::line);
     }
 
-    /** {@return a copy in which each name and text has passed the filter} Only a remedy keeps its lines: this host wrote them. */
+    /**
+     * Returns a copy of the tree with the filter applied to each key and string. The value of a "remedy" key is only
+     * passed through {@link Printable#lines}, because it consists of several lines of instructions.
+     */
     public static JsonNode filtered(JsonNode node, UnaryOperator<String> filter) {
         return switch (node) {
             case ObjectNode object -> {
@@ -117,7 +122,7 @@ public final class JsonCodec {
         };
     }
 
-    private static Instant instant(String text) {
+    private static Instant parseInstant(String text) {
         Instant time = Instant.parse(text);
         if (Math.abs(time.getEpochSecond()) > MAX_EPOCH_SECONDS) {
             throw new DateTimeException("out of range");
@@ -125,23 +130,25 @@ public final class JsonCodec {
         return time;
     }
 
-    private static <T, J> SimpleModule convert(Class<T> type, Class<J> form, Function<T, J> to, Function<J, T> from) {
+    /** Returns a module that represents a type in JSON by converting it to and from another type. */
+    private static <T, J> SimpleModule convert(
+            Class<T> type, Class<J> jsonType, Function<T, J> toJson, Function<J, T> fromJson) {
         return new SimpleModule(type.getName())
                 .addSerializer(type, new JsonSerializer<T>() {
                     @Override
                     public void serialize(T value, JsonGenerator out, SerializerProvider context) throws IOException {
-                        context.defaultSerializeValue(to.apply(value), out);
+                        context.defaultSerializeValue(toJson.apply(value), out);
                     }
                 })
                 .addDeserializer(type, new JsonDeserializer<T>() {
                     @Override
                     public T deserialize(JsonParser in, DeserializationContext context) throws IOException {
-                        return from.apply(context.readValue(in, form));
+                        return fromJson.apply(context.readValue(in, jsonType));
                     }
                 });
     }
 
-    /** The documented form of a finding. */
+    /** The JSON form of a {@link Finding}, as documented for users. */
     record Problem(
             String code,
             String severity,
@@ -152,17 +159,17 @@ public final class JsonCodec {
             String host,
             boolean remote,
             List<Finding> effects) {
-        static Problem of(Finding found) {
+        static Problem of(Finding finding) {
             return new Problem(
-                    found.code().label(),
-                    found.severity().label(),
-                    found.key(),
-                    found.subject(),
-                    found.text(),
-                    String.join("\n", found.remedy()),
-                    found.host(),
-                    found.remote(),
-                    found.effects());
+                    finding.code().label(),
+                    finding.severity().label(),
+                    finding.key(),
+                    finding.subject(),
+                    finding.text(),
+                    String.join("\n", finding.remedy()),
+                    finding.host(),
+                    finding.remote(),
+                    finding.effects());
         }
 
         Finding finding() {
@@ -170,14 +177,17 @@ public final class JsonCodec {
         }
     }
 
-    /** Labels name constants. A missing text, list or number is empty; anything else must be there, or be {@link Nullable}. */
+    /**
+     * Writes a {@link LabelledEnum} as its label, and defines how missing record components are read: a string,
+     * collection or primitive gets its empty value, and any other component is required unless it is optional.
+     */
     private static final class Conventions extends JacksonAnnotationIntrospector {
         private static final long serialVersionUID = 1L;
 
         @Override
         public String[] findEnumValues(MapperConfig<?> config, AnnotatedClass type, Enum<?>[] values, String[] names) {
             return Stream.of(values)
-                    .map(value -> value instanceof LabelledEnum named ? named.label() : value.name())
+                    .map(value -> value instanceof LabelledEnum labelled ? labelled.label() : value.name())
                     .toArray(String[]::new);
         }
 

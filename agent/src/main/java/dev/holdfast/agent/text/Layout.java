@@ -18,40 +18,42 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Tables, times and findings for a terminal. */
+/** Formats tables, lists, durations, times and findings as plain text for the command line and for alerts. */
 public final class Layout {
     private Layout() {}
 
-    /** {@return each fault with its remedy, and below it its effects} */
+    /** Formats each finding with its remedy, followed by its indented effects. A remedy is printed once per group. */
     public static String findings(List<Finding> findings) {
         StringBuilder text = new StringBuilder();
-        for (Finding fault : findings) {
-            Set<List<String>> told = new HashSet<>();
-            text.append(fault.severity().label() + ": " + finding(fault, told));
-            fault.effects().forEach(effect -> text.append(("also: " + finding(effect, told)).indent(2)));
+        for (Finding cause : findings) {
+            Set<List<String>> printedRemedies = new HashSet<>();
+            text.append(cause.severity().label() + ": " + formatFinding(cause, printedRemedies));
+            cause.effects()
+                    .forEach(effect -> text.append(("also: " + formatFinding(effect, printedRemedies)).indent(2)));
         }
         return text.toString();
     }
 
-    private static String finding(Finding found, Set<List<String>> told) {
-        return sentence(found) + " [" + found.code().label() + "]\n"
-                + (told.add(found.remedy()) ? String.join("\n", found.remedy()).indent(4) : "");
+    private static String formatFinding(Finding finding, Set<List<String>> printedRemedies) {
+        String headline = sentence(finding) + " [" + finding.code().label() + "]\n";
+        boolean isNewRemedy = printedRemedies.add(finding.remedy());
+        return isNewRemedy ? headline + String.join("\n", finding.remedy()).indent(4) : headline;
     }
 
-    /** {@return its text, and whose it is} */
-    public static String sentence(Finding found) {
-        if (found.remote()) {
-            return found.host() + " says: " + found.text();
+    /** Returns a finding's text, prefixed with its host unless the text names the host or concerns the whole Swarm. */
+    public static String sentence(Finding finding) {
+        if (finding.remote()) {
+            return finding.host() + " says: " + finding.text();
         }
-        return found.text().contains(found.host()) || found.subject().equals(Finding.SWARM)
-                ? found.text()
-                : found.host() + ": " + found.text();
+        return finding.text().contains(finding.host()) || finding.subject().equals(Finding.SWARM)
+                ? finding.text()
+                : finding.host() + ": " + finding.text();
     }
 
-    /** {@return the rows in columns under their heads} */
-    public static String table(List<String> heads, Stream<List<String>> body) {
-        List<List<String>> rows = Stream.concat(Stream.of(heads), body).toList();
-        String format = IntStream.range(0, heads.size())
+    /** Formats a table with left-aligned columns. */
+    public static String table(List<String> headers, Stream<List<String>> body) {
+        List<List<String>> rows = Stream.concat(Stream.of(headers), body).toList();
+        String format = IntStream.range(0, headers.size())
                 .map(column -> rows.stream()
                         .mapToInt(row -> row.get(column).length())
                         .max()
@@ -61,26 +63,27 @@ public final class Layout {
         return each(rows, row -> format.formatted(row.toArray()).stripTrailing());
     }
 
-    /** {@return a line for each item} */
+    /** Formats each item on its own line. */
     public static <T> String each(List<T> items, Function<T, String> line) {
         return items.stream().map(item -> line.apply(item) + "\n").collect(Collectors.joining());
     }
 
-    /** {@return a line with a title; nothing without a text} */
+    /** Returns the title and the text as one line, or an empty string if there is no text. */
     public static String line(String title, @Nullable String text) {
         return text == null || text.isEmpty() ? "" : title + text + "\n";
     }
 
-    /** {@return both; nothing without a text} */
+    /** Returns the prefix and the text, or an empty string if there is no text. */
     public static String after(String prefix, @Nullable String text) {
         return text == null || text.isEmpty() ? "" : prefix + text;
     }
 
+    /** Returns the text in parentheses after a space, or an empty string if the text is empty. */
     public static String bracketed(String text) {
         return text.isEmpty() ? "" : " (" + text + ")";
     }
 
-    /** {@return the counts above zero, by name} */
+    /** Lists the counts that are above zero, for example "sent 3, lost 1". */
     public static String counts(Map<String, Long> counts) {
         return counts.entrySet().stream()
                 .filter(entry -> entry.getValue() > 0)
@@ -88,12 +91,19 @@ public final class Layout {
                 .collect(Collectors.joining(", "));
     }
 
-    /** {@return a number of seconds in the unit that fits best, for example "12 min"} */
+    /** Formats a number of seconds in a single unit, rounded down, for example "12 min". */
     public static String span(long seconds) {
-        if (seconds < 7_200) {
-            return seconds < 60 ? Math.max(0, seconds) + " s" : seconds / 60 + " min";
+        Duration duration = Duration.ofSeconds(Math.max(0, seconds));
+        if (duration.toMinutes() < 1) {
+            return duration.toSeconds() + " s";
         }
-        return seconds < 172_800 ? seconds / 3_600 + " h" : seconds / 86_400 + " days";
+        if (duration.toHours() < 2) {
+            return duration.toMinutes() + " min";
+        }
+        if (duration.toDays() < 2) {
+            return duration.toHours() + " h";
+        }
+        return duration.toDays() + " days";
     }
 
     /** Returns a duration in its two largest units, for example "1 min 10 s". */
@@ -112,19 +122,19 @@ public final class Layout {
         return String.join(", ", names.subList(0, names.size() - 1)) + " and " + names.getLast();
     }
 
-    /** {@return the age, and the time in the reader's time zone} */
+    /** Formats a past instant as its age and its local time, for example "5 min ago (14:03:10)". */
     public static String ago(Instant then, Clock clock) {
         return span(then.until(clock.instant()).toSeconds()) + " ago (" + localTime(then, clock) + ")";
     }
 
-    /** {@return the time, with the date unless it is today} */
+    /** Formats an instant in the clock's time zone, and omits the date if it is today. */
     public static String localTime(Instant instant, Clock clock) {
         ZonedDateTime time = instant.truncatedTo(ChronoUnit.SECONDS).atZone(clock.getZone());
         return (time.toLocalDate().equals(LocalDate.now(clock)) ? "" : time.toLocalDate() + " ")
                 + time.format(DateTimeFormatter.ISO_LOCAL_TIME);
     }
 
-    /** {@return the time in whole seconds; nothing for null} */
+    /** Formats an instant in ISO 8601 with whole seconds, or returns an empty string if there is none. */
     public static String utc(@Nullable Instant instant) {
         return instant == null ? "" : instant.truncatedTo(ChronoUnit.SECONDS).toString();
     }

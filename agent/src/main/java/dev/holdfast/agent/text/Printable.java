@@ -5,8 +5,8 @@ import java.io.Writer;
 import java.util.regex.Pattern;
 
 /**
- * The filter for text that other agents, Docker, containers or scripts may have written. A character that moves the cursor, hides text or
- * turns it round becomes a question mark.
+ * Sanitizes untrusted text from other agents, Docker, containers or scripts before it is displayed. Control and
+ * formatting characters, which could move the cursor, hide text or reverse its direction, become question marks.
  */
 public final class Printable {
 
@@ -15,13 +15,13 @@ public final class Printable {
 
     private Printable() {}
 
-    /** {@return the text with its lines and tabs} */
+    /** Sanitizes text, but keeps its line breaks and tabs. */
     public static String lines(String text) {
-        return isPlain(text) ? text : UNPRINTABLE.matcher(text).replaceAll("?");
+        return isPrintableAscii(text) ? text : UNPRINTABLE.matcher(text).replaceAll("?");
     }
 
-    /** Nearly every text is, and each one from another agent passes here. */
-    private static boolean isPlain(String text) {
+    /** A fast path that avoids the regular expression, because every string in a peer message is sanitized. */
+    private static boolean isPrintableAscii(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
                 return false;
@@ -30,32 +30,32 @@ public final class Printable {
         return true;
     }
 
-    /** {@return the text on one line, so that no part of it can pose as a line of ours} */
+    /** Sanitizes text including its line breaks and tabs, so that it cannot forge a line of output. */
     public static String line(String text) {
         return lines(text).replace('\n', '?').replace('\t', '?');
     }
 
-    /** {@return the text on one line, and cut off if it is long} */
+    /** Sanitizes text like {@link #line}, and truncates it after {@value #MAX_CHARACTERS} characters. */
     public static String shortLine(String text) {
         return line(text.length() <= MAX_CHARACTERS ? text : text.substring(0, MAX_CHARACTERS) + "...");
     }
 
-    /** {@return a writer that passes everything through {@link #lines}, without a buffer} */
-    public static PrintWriter writer(PrintWriter to) {
+    /** Returns an unbuffered writer that sanitizes all output with {@link #lines}. */
+    public static PrintWriter writer(PrintWriter delegate) {
         return new PrintWriter(new Writer() {
             @Override
             public void write(char[] text, int offset, int length) {
-                to.write(lines(new String(text, offset, length)));
+                delegate.write(lines(new String(text, offset, length)));
             }
 
             @Override
             public void flush() {
-                to.flush();
+                delegate.flush();
             }
 
             @Override
             public void close() {
-                to.close();
+                delegate.close();
             }
         });
     }

@@ -1,4 +1,4 @@
-/** Makes text from outside safe to show. */
+/** Output helpers: plain-text formatting, JSON encoding, and the sanitizing of untrusted strings. */
 @NullMarked
 package dev.holdfast.agent.text;
 

@@ -33,12 +33,12 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 record CheckProbe(CheckConfig config) implements Probe.Configured {
     /** A health page is small. A larger response comes from the wrong service. */
-    private static final long MAX_BODY = 1 << 20;
+    private static final long MAX_BODY_BYTES = 1 << 20;
 
     @Override
-    public void check(Consumer<ProbeResult> outcome) throws InterruptedException {
+    public void check(Consumer<ProbeResult> onResult) throws InterruptedException {
         Callable<ProbeResult> attempt = switch (config.target()) {
-            case CheckConfig.Http http -> () -> get(http);
+            case CheckConfig.Http http -> () -> httpGet(http);
             case CheckConfig.Tcp tcp -> () -> connect(resolve(tcp.endpoint()));
             case CheckConfig.Dns dns -> () -> DnsQuery.ask(resolve(dns.server()), dns.name());
         };
@@ -46,13 +46,13 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
         // Use a separate thread: a DNS lookup can't be interrupted, and must not delay the result.
         Thread worker = Thread.ofVirtual().name("check-" + config.name()).start(task);
         try {
-            outcome.accept(task.get(config.timeout().toNanos(), TimeUnit.NANOSECONDS));
+            onResult.accept(task.get(config.timeout().toNanos(), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {
             worker.interrupt();
-            outcome.accept(
+            onResult.accept(
                     ProbeResult.of(false, "no answer within " + config.timeout().toMillis() + " ms"));
         } catch (ExecutionException e) {
-            outcome.accept(ProbeResult.of(false, describe(Objects.requireNonNullElse(e.getCause(), e))));
+            onResult.accept(ProbeResult.of(false, describe(Objects.requireNonNullElse(e.getCause(), e))));
         } catch (InterruptedException e) {
             worker.interrupt();
             throw e;
@@ -84,7 +84,7 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
      *
      * @throws IOException if there is no connection, no valid certificate, or no complete answer
      */
-    private static ProbeResult get(CheckConfig.Http check) throws IOException, GeneralSecurityException {
+    private static ProbeResult httpGet(CheckConfig.Http check) throws IOException, GeneralSecurityException {
         HttpURLConnection http = (HttpURLConnection)
                 URI.create(check.url().toASCIIString()).toURL().openConnection(Proxy.NO_PROXY);
         http.setInstanceFollowRedirects(false);
@@ -94,7 +94,7 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
                     null,
-                    check.tlsVerify() ? HostCertificates.trustManagers() : new TrustManager[] {new TrustEverybody()},
+                    check.tlsVerify() ? HostCertificates.trustManagers() : new TrustManager[] {new TrustAllManager()},
                     null);
             https.setSSLSocketFactory(context.getSocketFactory());
         }
@@ -118,12 +118,12 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
     }
 
     private static void discard(InputStream body) throws IOException {
-        byte[] part = new byte[4096];
+        byte[] buffer = new byte[4096];
         long total = 0;
-        for (int length = 0; length >= 0; length = body.read(part)) {
+        for (int length = 0; length >= 0; length = body.read(buffer)) {
             total += length;
-            if (total > MAX_BODY) {
-                throw new IOException("the answer is larger than " + (MAX_BODY >> 20) + " MB");
+            if (total > MAX_BODY_BYTES) {
+                throw new IOException("the answer is larger than " + (MAX_BODY_BYTES >> 20) + " MB");
             }
         }
     }
@@ -132,7 +132,7 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
      * Accepts any certificate, for {@code tls-verify = false}: services often use self-signed ones. Only an extended
      * trust manager can also skip the host name check.
      */
-    private static final class TrustEverybody extends X509ExtendedTrustManager {
+    private static final class TrustAllManager extends X509ExtendedTrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket) {}
 

@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the number in a file. It polls, because inotify misses writes from another host, a directory that is created
- * later, and a changed symbolic link in the path. Reading a few bytes takes microseconds.
+ * Reads a number from a file that adjusts a VRRP instance's priority, like keepalived's {@code track_file}. The
+ * probe polls, because inotify misses writes from another host, a directory that is created later, and a changed
+ * symbolic link in the path.
  */
 record FileProbe(FileConfig config) implements Probe.Configured {
     private static final Logger LOG = LoggerFactory.getLogger(FileProbe.class);
@@ -28,14 +29,17 @@ record FileProbe(FileConfig config) implements Probe.Configured {
     private static final BigInteger MIN = BigInteger.valueOf(Integer.MIN_VALUE);
     private static final BigInteger MAX = BigInteger.valueOf(Integer.MAX_VALUE);
 
-    /** If number times weight is this or less, it is a fault. */
-    private static final int FAULT = -TrackerState.MAX_WEIGHT;
+    /** A weighted value at or below this threshold puts the instance into FAULT. */
+    private static final int FAULT_THRESHOLD = -TrackerState.MAX_WEIGHT;
 
     @Override
     public void prepare() {
         Path file = config.file();
-        if (config.initValue().isEmpty()
-                || (Files.exists(file) && !(config.overwrite() && Files.isRegularFile(file)))) {
+        if (config.initValue().isEmpty()) {
+            return;
+        }
+        boolean mayOverwrite = config.overwrite() && Files.isRegularFile(file);
+        if (Files.exists(file) && !mayOverwrite) {
             return;
         }
         try {
@@ -46,7 +50,7 @@ record FileProbe(FileConfig config) implements Probe.Configured {
     }
 
     @Override
-    public void check(Consumer<ProbeResult> outcome) throws IOException {
+    public void check(Consumer<ProbeResult> onResult) throws IOException {
         Path file = config.file();
         try {
             if (Files.exists(file) && !Files.isRegularFile(file)) {
@@ -57,34 +61,35 @@ record FileProbe(FileConfig config) implements Probe.Configured {
                 String text = new String(in.readNBytes(MAX_BYTES), StandardCharsets.ISO_8859_1);
                 Matcher matcher = NUMBER.matcher(text + "\n");
                 if (matcher.matches()) {
-                    outcome.accept(value(matcher.group(1)));
+                    onResult.accept(parseValue(matcher.group(1)));
                 } else if (!text.isEmpty()) {
-                    // An empty file is probably being written.
+                    // An empty file is not an error, because it is probably being rewritten.
                     throw new IOException(file + " contains no number");
                 }
             }
         } catch (NoSuchFileException | NotDirectoryException e) {
-            outcome.accept(new ProbeResult(true, 0, "no such file, value 0"));
+            onResult.accept(new ProbeResult(true, 0, "no such file, value 0"));
         }
     }
 
-    private static ProbeResult value(String digits) {
+    private static ProbeResult parseValue(String digits) {
         int value = new BigInteger(digits).max(MIN).min(MAX).intValueExact();
         return new ProbeResult(true, value, "value " + value);
     }
 
     /**
-     * What the number in a file means for an instance, by keepalived.conf(5), "Track files".
-     * With weight 0, every number except 0 is a fault (with reverse: only 0). Otherwise number times weight counts.
+     * Converts a file's value into its effect on an instance, as in keepalived.conf(5), "Track files". With weight
+     * 0, every value except 0 is a fault (with reverse, only 0 is). Otherwise the value times the weight is added to
+     * the priority.
      */
     static TrackerState state(String name, TrackerReference tracked, int value) {
         if (tracked.weight() == 0) {
             return new TrackerState(name, 0, tracked.reverse(), value == 0);
         }
         long product = (long) value * tracked.weight() * (tracked.reverse() ? -1 : 1);
-        int clamped = Math.clamp(product, FAULT, -FAULT - 1);
+        int clamped = Math.clamp(product, FAULT_THRESHOLD, -FAULT_THRESHOLD - 1);
         // A weight counts while up if positive, while down if negative; a weight of 0 is a fault while down.
-        return clamped == FAULT
+        return clamped == FAULT_THRESHOLD
                 ? new TrackerState(name, 0, false, false)
                 : new TrackerState(name, clamped, false, clamped >= 0);
     }

@@ -13,25 +13,32 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** The certificate authorities that this host trusts. The Java in the package has its own list, which lacks those that an operator added. */
+/**
+ * Loads the certificate authorities that the operating system trusts, for outgoing HTTPS connections. The
+ * bundled Java runtime has its own trust store, which lacks any authorities that an operator has added to the
+ * host.
+ */
 public final class HostCertificates {
-    /** Of Debian and of RHEL. */
+    /** The locations of the CA bundle on Debian and on RHEL. */
     private static final List<Path> BUNDLES =
             List.of(Path.of("/etc/ssl/certs/ca-certificates.crt"), Path.of("/etc/pki/tls/certs/ca-bundle.crt"));
 
-    private static TrustManager @Nullable [] loaded;
+    private static TrustManager @Nullable [] cached;
 
     private HostCertificates() {}
 
-    /** Reads the host's bundle at the first call. */
+    /** Returns trust managers for the host's bundle, which is read once and then cached. */
     static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
-        if (loaded == null) {
-            loaded = current();
+        if (cached == null) {
+            cached = current();
         }
-        return loaded;
+        return cached;
     }
 
-    /** Reads the host's bundle now. For rare connections: it takes no memory between them, and a new authority counts at once. */
+    /**
+     * Reads the host's bundle without caching it. This suits rare connections: it holds no memory between them, and
+     * picks up new authorities immediately.
+     */
     public static TrustManager[] current() throws IOException, GeneralSecurityException {
         return trustManagers(BUNDLES);
     }
@@ -44,8 +51,9 @@ public final class HostCertificates {
             store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
             try (InputStream in = Files.newInputStream(bundle)) {
-                for (Certificate one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                    store.setCertificateEntry("ca" + store.size(), one);
+                for (Certificate certificate :
+                        CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+                    store.setCertificateEntry("ca" + store.size(), certificate);
                 }
             }
         }

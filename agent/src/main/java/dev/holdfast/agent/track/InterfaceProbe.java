@@ -5,18 +5,19 @@ import dev.holdfast.vrrp.engine.status.LinkState;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Checks whether an interface is up and has a carrier. Each check blocks until the state changes. */
 final class InterfaceProbe implements Probe {
     private final String name;
-    private final Links interfaces;
-    private @Nullable LinkState last;
+    private final Links linkStates;
+    private @Nullable LinkState lastState;
 
-    InterfaceProbe(String name, Links interfaces) {
+    InterfaceProbe(String name, Links linkStates) {
         this.name = name;
-        this.interfaces = interfaces;
+        this.linkStates = linkStates;
     }
 
     @Override
@@ -35,10 +36,10 @@ final class InterfaceProbe implements Probe {
     }
 
     @Override
-    public void check(Consumer<ProbeResult> outcome) throws InterruptedException {
-        LinkState now = interfaces.awaitChange(name, last);
-        last = now;
-        outcome.accept(ProbeResult.of(now == LinkState.UP, now.text()));
+    public void check(Consumer<ProbeResult> onResult) throws InterruptedException {
+        LinkState current = linkStates.awaitChange(name, Optional.ofNullable(lastState));
+        lastState = current;
+        onResult.accept(ProbeResult.of(current == LinkState.UP, current.text()));
     }
 
     @Override
@@ -51,25 +52,26 @@ final class InterfaceProbe implements Probe {
         return name.hashCode();
     }
 
-    /** The states of this host's interfaces, from the engine's netlink events, so that no tracker has to poll. */
+    /** The current link states, fed by the VRRP engine's netlink events so that no probe has to poll. */
     static final class Links {
         private final Map<String, LinkState> states = new HashMap<>();
 
         /** Records the new state of an interface. Never blocks for long. */
         synchronized void changed(String name, LinkState state) {
-            // Each container start brings new names, so the ones that are gone must not stay.
+            // Remove deleted interfaces, because each container start creates new names and the map would grow
+            // forever.
             states.compute(name, (_, _) -> state == LinkState.ABSENT ? null : state);
             notifyAll();
         }
 
-        /** Waits until the state of an interface differs from the given one. */
-        synchronized LinkState awaitChange(String name, @Nullable LinkState previous) throws InterruptedException {
-            LinkState now = state(name);
-            while (now == previous) {
+        /** Waits until an interface's state differs from the previous one. Returns immediately if there is none. */
+        synchronized LinkState awaitChange(String name, Optional<LinkState> previous) throws InterruptedException {
+            LinkState current = state(name);
+            while (previous.equals(Optional.of(current))) {
                 wait();
-                now = state(name);
+                current = state(name);
             }
-            return now;
+            return current;
         }
 
         private LinkState state(String name) {

@@ -7,18 +7,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Shares the healer's latest Swarm snapshot, so that trackers do not poll Docker again. */
+/**
+ * Passes the healer's latest Swarm snapshot to each {@link SwarmProbe}, so that the probes need not poll Docker
+ * themselves. This class is thread-safe.
+ */
 public final class LatestSwarmSnapshot {
     private final BooleanSupplier othersLeadOrCanHeal;
     private final BooleanSupplier isInDoubt;
     private @Nullable Poll latest;
 
     /**
-     * The result of one poll of the local Docker engine.
+     * The result of one poll of the local Docker daemon, with the context needed to evaluate it.
      *
-     * @param beforeFirstSwarm whether this host has not been in a Swarm yet
-     * @param othersLeadOrCanHeal whether another agent sees a leader, or is MASTER and can heal
-     * @param isInDoubt whether this host would be of no use as MASTER while it has no leader
+     * @param beforeFirstSwarm whether this host has never been in a Swarm
+     * @param othersLeadOrCanHeal whether another agent sees a Swarm leader, or is MASTER and able to heal
+     * @param isInDoubt whether this host, while it sees no leader, should leave the virtual address to another
+     *     MASTER
      */
     record Poll(
             SwarmSnapshot snapshot,
@@ -26,7 +30,7 @@ public final class LatestSwarmSnapshot {
             BooleanSupplier othersLeadOrCanHeal,
             BooleanSupplier isInDoubt) {}
 
-    /** Both questions are described at {@link Poll}. */
+    /** Creates an empty holder. The arguments are passed on in each {@link Poll}. */
     public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal, BooleanSupplier isInDoubt) {
         this.othersLeadOrCanHeal = othersLeadOrCanHeal;
         this.isInDoubt = isInDoubt;
@@ -45,18 +49,21 @@ public final class LatestSwarmSnapshot {
         }
     }
 
-    /** The latest snapshot; empty before the first poll. */
+    /** Returns the latest snapshot, or empty before the first poll. */
     public synchronized Optional<SwarmSnapshot> latest() {
         return Optional.ofNullable(latest).map(Poll::snapshot);
     }
 
-    /** {@return a result that is newer than the given one, or that one after the time limit} Waits for the first without a limit. */
-    synchronized Poll awaitNewer(@Nullable Poll previous, Duration limit) throws InterruptedException {
-        long deadline = System.nanoTime() + limit.toNanos();
+    /**
+     * Waits for a poll other than {@code previous}, and returns the previous one again after the timeout. The wait for
+     * the very first poll has no timeout.
+     */
+    synchronized Poll awaitNewer(Optional<Poll> previous, Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
         while (latest == null) {
             wait();
         }
-        while (latest.equals(previous) && deadline - System.nanoTime() > 0) {
+        while (previous.equals(Optional.of(latest)) && deadline - System.nanoTime() > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
         }
         return latest;

@@ -11,27 +11,31 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** A check that runs repeatedly. Equal probes check the same thing in the same way. */
+/**
+ * A health check that a {@link TrackerThread} runs repeatedly, and whose result affects the priority of VRRP
+ * instances. Probes are equal if they check the same thing in the same way, which lets a reload keep unchanged
+ * probes running.
+ */
 sealed interface Probe permits Probe.Configured, InterfaceProbe, SwarmProbe {
-    /** Shown in status and as the reason of a fault. */
+    /** Returns the name that appears in the status and as the reason for a fault. */
     String name();
 
     TrackerKind kind();
 
-    /** The time from the start of one check to the start of the next. */
+    /** Returns the time from the start of one check to the start of the next. */
     Duration interval();
 
-    /** Successes in a row to go from DOWN to UP. */
+    /** Returns the number of consecutive successes that change the state from DOWN to UP. */
     default int rise() {
         return 1;
     }
 
-    /** Failures in a row to go from UP to DOWN. */
+    /** Returns the number of consecutive failures that change the state from UP to DOWN. */
     default int fall() {
         return 1;
     }
 
-    /** The state before the first check. */
+    /** Returns the state before the first check. */
     default RiseFall.State initialState() {
         return RiseFall.State.UNKNOWN;
     }
@@ -42,10 +46,10 @@ sealed interface Probe permits Probe.Configured, InterfaceProbe, SwarmProbe {
     /**
      * Checks once, and returns when the next check may start.
      *
-     * @param outcome receives the result once; not called if there is no result
+     * @param onResult receives the result once; not called if there is no result
      * @throws IOException if an error prevents a result; the last result stays
      */
-    void check(Consumer<ProbeResult> outcome) throws IOException, InterruptedException;
+    void check(Consumer<ProbeResult> onResult) throws IOException, InterruptedException;
 
     /** Creates the probe for a configured tracker. */
     static Probe of(TrackerConfig config) {

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.track;
 
 /**
- * The result of one check.
+ * The result of one run of a {@link Probe}.
  *
  * @param success whether the check passed
- * @param value a file's number, or {@link SwarmProbe#IN_DOUBT}; otherwise 0
- * @param detail the result in a few words, without secrets
- * @param log the text for the log, which fewer users can read
+ * @param value the number that a {@link FileProbe} read, or the flag {@link SwarmProbe#IN_DOUBT}; otherwise 0
+ * @param detail a short description for the public status, which must not contain secrets
+ * @param log a description for the log, which may also quote a script's stderr
  */
 record ProbeResult(boolean success, int value, String detail, String log) {
     ProbeResult(boolean success, int value, String detail) {

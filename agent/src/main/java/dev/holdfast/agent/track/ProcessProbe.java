@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Counts the matching processes of this host, using proc(5). */
+/**
+ * Checks that enough matching processes are running, like keepalived's {@code vrrp_track_process}. It scans
+ * proc(5).
+ */
 record ProcessProbe(ProcessConfig config) implements Probe.Configured {
     private static final Path PROC = Path.of("/proc");
 
@@ -21,6 +24,9 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
     private static final int NAME_BYTES = 15;
 
     private static final int MAX_COMMAND_LINE = 64 * 1024;
+
+    /** The state letters of zombie and dead processes in /proc/PID/stat. */
+    private static final String DEAD_STATES = "ZXx";
 
     @Override
     public int rise() {
@@ -32,14 +38,14 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
         return checksFor(config.terminateDelay());
     }
 
-    /** The number of checks in a row that span the delay. */
+    /** Returns the number of consecutive checks that span the delay. */
     private int checksFor(Duration delay) {
         long interval = config.interval().toNanos();
         return Math.toIntExact(1 + (delay.toNanos() + interval - 1) / interval);
     }
 
     @Override
-    public void check(Consumer<ProbeResult> outcome) {
+    public void check(Consumer<ProbeResult> onResult) {
         int count = 0;
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, ProcessProbe::isProcess)) {
             for (Path process : processes) {
@@ -48,15 +54,15 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
                 }
             }
         } catch (IOException | DirectoryIteratorException e) {
-            outcome.accept(ProbeResult.of(false, "/proc can't be read: " + e.getMessage()));
+            onResult.accept(ProbeResult.of(false, "/proc can't be read: " + e.getMessage()));
             return;
         }
-        boolean passed = count >= config.quorum()
-                && config.quorumMax().map(Integer.valueOf(count)::compareTo).orElse(0) <= 0;
-        outcome.accept(ProbeResult.of(passed, count + " running" + (passed ? "" : ", wanted: " + wanted())));
+        boolean passed = count >= config.quorum() && count <= config.quorumMax().orElse(Integer.MAX_VALUE);
+        onResult.accept(
+                ProbeResult.of(passed, count + " running" + (passed ? "" : ", wanted: " + describeExpectedCount())));
     }
 
-    private String wanted() {
+    private String describeExpectedCount() {
         return config.quorum() + config.quorumMax().map(max -> ".." + max).orElse(" or more");
     }
 
@@ -64,21 +70,28 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
         return entry.getFileName().toString().chars().allMatch(c -> c >= '0' && c <= '9');
     }
 
+    /** Returns the kernel's name for a process, or empty if the process has exited. */
+    private static Optional<String> findLiveName(Path process) {
+        // The format is "PID (NAME) STATE ...", and the name may itself contain parentheses.
+        String stat = read(process.resolve("stat")).orElse("");
+        int open = stat.indexOf('(');
+        int close = stat.lastIndexOf(')');
+        int stateIndex = close + 2;
+        boolean wellFormed = open >= 0 && close > open && stateIndex < stat.length();
+        if (!wellFormed || DEAD_STATES.indexOf(stat.charAt(stateIndex)) >= 0) {
+            return Optional.empty();
+        }
+        return Optional.of(stat.substring(open + 1, close));
+    }
+
     private boolean matches(Path process) {
-        Optional<String> stat = read(process.resolve("stat"));
-        if (stat.isEmpty()) {
+        Optional<String> name = findLiveName(process);
+        if (name.isEmpty()) {
             return false;
         }
-        // "PID (NAME) STATE ...", where the name may hold anything, parentheses too.
-        String text = stat.get();
-        int end = text.lastIndexOf(')');
-        int begin = text.indexOf('(');
-        if (begin < 0 || end < begin || end + 2 >= text.length() || "ZXx".indexOf(text.charAt(end + 2)) >= 0) {
-            return false;
-        }
-        String wanted = bytes(config.process().getFirst());
-        if (!config.fullCommand()
-                && !text.substring(begin + 1, end).equals(wanted.substring(0, Math.min(NAME_BYTES, wanted.length())))) {
+        String expected = toLatin1(config.process().getFirst());
+        String truncatedName = expected.substring(0, Math.min(NAME_BYTES, expected.length()));
+        if (!config.fullCommand() && !name.get().equals(truncatedName)) {
             return false;
         }
         if (!config.fullCommand() && config.paramMatch() == ProcessConfig.ParamMatch.ANY) {
@@ -88,33 +101,33 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
                 .map(line -> List.of(line.split("\0", -1)))
                 .orElse(List.of(""));
         // The line ends with a NUL, so the last part is not an argument.
-        List<String> found = words.subList(0, Math.max(1, words.size() - 1));
-        return (!config.fullCommand() || found.getFirst().equals(wanted))
-                && paramsMatch(found.subList(1, found.size()));
+        List<String> actual = words.subList(0, Math.max(1, words.size() - 1));
+        return (!config.fullCommand() || actual.getFirst().equals(expected))
+                && paramsMatch(actual.subList(1, actual.size()));
     }
 
-    private boolean paramsMatch(List<String> found) {
-        List<String> wanted =
-                config.process().stream().skip(1).map(ProcessProbe::bytes).toList();
-        int count = wanted.size();
+    private boolean paramsMatch(List<String> actual) {
+        List<String> expected =
+                config.process().stream().skip(1).map(ProcessProbe::toLatin1).toList();
+        int count = expected.size();
         return switch (config.paramMatch()) {
             case ANY -> true;
-            case EXACT -> found.equals(wanted);
-            case PARTIAL -> found.size() >= count && found.subList(0, count).equals(wanted);
+            case EXACT -> actual.equals(expected);
+            case PARTIAL -> actual.size() >= count && actual.subList(0, count).equals(expected);
             case INITIAL ->
                 count == 0
-                        || (found.size() >= count
-                                && found.subList(0, count - 1).equals(wanted.subList(0, count - 1))
-                                && found.get(count - 1).startsWith(wanted.getLast()));
+                        || (actual.size() >= count
+                                && actual.subList(0, count - 1).equals(expected.subList(0, count - 1))
+                                && actual.get(count - 1).startsWith(expected.getLast()));
         };
     }
 
     /** Returns the UTF-8 bytes of the text as Latin-1, because that is how this class reads /proc. */
-    private static String bytes(String text) {
+    private static String toLatin1(String text) {
         return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
 
-    /** Empty if the process is gone. */
+    /** Reads a file in /proc. Returns empty if the process has exited. */
     private static Optional<String> read(Path file) {
         try (InputStream in = Files.newInputStream(file)) {
             return Optional.of(new String(in.readNBytes(MAX_COMMAND_LINE), StandardCharsets.ISO_8859_1));

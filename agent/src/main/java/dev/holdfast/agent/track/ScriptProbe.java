@@ -7,8 +7,8 @@ import dev.holdfast.vrrp.policy.RiseFall;
 import java.util.function.Consumer;
 
 /**
- * Runs a script. Reports a result at the timeout even if the kernel can't kill the script, but starts no second copy
- * then.
+ * Runs a health check script, like keepalived's {@code vrrp_script}. At the timeout it reports a failure even if
+ * the kernel cannot kill the script, but it never starts a second copy while the first still exists.
  */
 record ScriptProbe(ScriptConfig config) implements Probe.Configured {
     @Override
@@ -21,15 +21,15 @@ record ScriptProbe(ScriptConfig config) implements Probe.Configured {
     }
 
     @Override
-    public void check(Consumer<ProbeResult> outcome) throws InterruptedException {
+    public void check(Consumer<ProbeResult> onResult) throws InterruptedException {
         ScriptRunner.run(
                 config.command(),
                 config.user(),
                 config.writers(),
-                // A check that forces was refused when the configuration was loaded.
-                true,
+                // Scripts that run --force-new-cluster were already rejected when the configuration was loaded.
+                /* mayForce= */ true,
                 config.timeout(),
-                (ScriptResult result) -> outcome.accept(toProbeResult(result)));
+                (ScriptResult result) -> onResult.accept(toProbeResult(result)));
     }
 
     private static ProbeResult toProbeResult(ScriptResult result) {

@@ -17,32 +17,31 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether this Swarm node is healthy. Each check waits for the healer's next snapshot, unless that is overdue.
+ * Checks whether the local Swarm node is healthy enough to hold a virtual address. It evaluates the snapshots
+ * that the healer takes, instead of polling Docker itself.
  *
- * <p><b>It never blocks healing.</b> Only a MASTER heals, so the effects of a lost quorum must not put all hosts into
- * FAULT. An example is a node that the last leader marked as down. So while the engine reports no leader, only Docker
- * itself can cause a fault, and earlier failures no longer count. But a lost address counts if another agent sees a
- * leader, or is MASTER and can heal. Nor does a host without a leader take the address from a MASTER that has one.
- * With {@code auto}, a host that has never been in a Swarm is healthy, with or without Docker.
+ * <p>Only a VRRP MASTER heals the Swarm, so a lost quorum must not put every host into FAULT. A node without a
+ * leader therefore counts as healthy as long as its Docker daemon responds, even if the last leader had marked
+ * it as down.
  *
- * <p><b>An unknown state changes nothing.</b> Examples are an election, a starting manager, and a socket that this
- * process may not use.
+ * <p>An inconclusive snapshot yields no result, so the tracker keeps its state. Examples are a leader election,
+ * a starting manager, and a Docker socket that this process may not open.
  */
 final class SwarmProbe implements Probe {
-    /** The value of a result that is healthy, but should not preempt. */
+    /** The {@link ProbeResult#value} of a host that is healthy, but must not take the address from another MASTER. */
     static final int IN_DOUBT = 1;
 
     private static final int RISE = 2;
     private static final int FALL = 3;
 
-    /** While the engine is in trouble, the healer polls every 2 s. */
+    /** The healer polls a failing Docker daemon every 2 s, so a longer gap means that a request is hanging. */
     private static final Duration POLL_OVERDUE = Duration.ofSeconds(3);
 
     private final String name;
     private final SwarmTracking tracking;
     private final Set<InetAddress> vips;
     private final LatestSwarmSnapshot polls;
-    private LatestSwarmSnapshot.@Nullable Poll last;
+    private LatestSwarmSnapshot.@Nullable Poll lastPoll;
 
     SwarmProbe(String name, SwarmTracking tracking, Set<InetAddress> vips, LatestSwarmSnapshot polls) {
         this.vips = vips;
@@ -77,104 +76,115 @@ final class SwarmProbe implements Probe {
     }
 
     @Override
-    public void check(Consumer<ProbeResult> outcome) throws InterruptedException {
-        LatestSwarmSnapshot.Poll seen = polls.awaitNewer(last, POLL_OVERDUE);
-        if (seen.equals(last)) {
-            whileWaiting(seen, tracking).ifPresent(outcome);
+    public void check(Consumer<ProbeResult> onResult) throws InterruptedException {
+        LatestSwarmSnapshot.Poll poll = polls.awaitNewer(Optional.ofNullable(lastPoll), POLL_OVERDUE);
+        if (poll.equals(lastPoll)) {
+            whileWaiting(poll, tracking).ifPresent(onResult);
             return;
         }
-        last = seen;
-        lostAddress(seen, vips, LocalAddresses.ofThisHost())
-                .or(() -> health(seen, tracking))
-                .ifPresent(outcome);
+        lastPoll = poll;
+        lostAddress(poll, vips, LocalAddresses.ofThisHost())
+                .or(() -> health(poll, tracking))
+                .ifPresent(onResult);
     }
 
-    /** {@return what is known to be bad while the engine owes an answer} One that restarts keeps a request waiting for ten seconds or more. */
-    static Optional<ProbeResult> whileWaiting(LatestSwarmSnapshot.Poll last, SwarmTracking tracking) {
-        if (last.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
+    /**
+     * Repeats the last failure while the next poll is overdue. A restarting Docker daemon blocks requests for ten
+     * seconds or more, which would otherwise delay the failover.
+     */
+    static Optional<ProbeResult> whileWaiting(LatestSwarmSnapshot.Poll lastPoll, SwarmTracking tracking) {
+        if (lastPoll.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
             return Optional.empty();
         }
-        ConnectionFault fault = last.snapshot().fault();
-        // An engine that has timed out may only be slow. Wait for it, unless another host can serve.
+        ConnectionFault fault = lastPoll.snapshot().fault();
+        // A daemon that has timed out may only be slow, so that is a failure only if another host can take over.
         if (fault == ConnectionFault.NOT_RUNNING
                 || (fault == ConnectionFault.NO_ANSWER
-                        && last.othersLeadOrCanHeal().getAsBoolean())) {
-            return bad(last.snapshot().detail());
+                        && lastPoll.othersLeadOrCanHeal().getAsBoolean())) {
+            return unhealthy(lastPoll.snapshot().detail());
         }
         return Optional.empty();
     }
 
     /**
-     * Checks whether this Swarm node is healthy.
+     * Evaluates a snapshot. With tracking set to {@code auto}, a host that has never been in a Swarm is healthy.
      *
-     * @return empty if unknown
+     * @return the result, or empty if the snapshot is inconclusive
      */
     static Optional<ProbeResult> health(LatestSwarmSnapshot.Poll poll, SwarmTracking tracking) {
-        SwarmSnapshot seen = poll.snapshot();
+        SwarmSnapshot snapshot = poll.snapshot();
         if (poll.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
-            // A reinstalled host can't serve what the others' Swarm serves.
-            return poll.othersLeadOrCanHeal().getAsBoolean()
-                    ? Optional.of(new ProbeResult(
-                            true, IN_DOUBT, "not in the Swarm yet: it takes the address from no other MASTER"))
-                    : good("counts once this host is in a Swarm");
+            if (poll.othersLeadOrCanHeal().getAsBoolean()) {
+                // The other hosts have a Swarm, whose services this new or reinstalled host cannot serve yet.
+                return healthyWithoutPreemption("not in the Swarm yet: it takes the address from no other MASTER");
+            }
+            return healthy("counts once this host is in a Swarm");
         }
-        return switch (seen.state()) {
+        return switch (snapshot.state()) {
             case STARTING, ELECTING -> Optional.empty();
             case DOCKER_DOWN -> {
-                ConnectionFault fault = seen.fault();
-                // A refusal or an unreadable response shows that the engine is running.
+                ConnectionFault fault = snapshot.fault();
+                // A permission error or an unreadable response shows that the daemon is running.
                 boolean down = fault == ConnectionFault.NOT_RUNNING || fault == ConnectionFault.NO_ANSWER;
-                yield down ? bad(seen.detail()) : Optional.empty();
+                yield down ? unhealthy(snapshot.detail()) : Optional.empty();
             }
-            case INACTIVE, LOCKED, BROKEN -> bad(seen.detail());
+            case INACTIVE, LOCKED, BROKEN -> unhealthy(snapshot.detail());
             case NO_LEADER ->
                 poll.isInDoubt().getAsBoolean()
-                        ? Optional.of(
-                                new ProbeResult(true, IN_DOUBT, "no leader: it takes the address from no other MASTER"))
-                        : good("no leader: only Docker itself counts");
-            case WORKER -> good("worker");
-            case HAS_LEADER -> withLeader(seen);
+                        ? healthyWithoutPreemption("no leader: it takes the address from no other MASTER")
+                        : healthy("no leader: only Docker itself counts");
+            case WORKER -> healthy("worker");
+            case HAS_LEADER -> checkNodeState(snapshot);
         };
     }
 
-    /** A manager with a new address is out of its overlay networks. It can't heal either, so it leaves the address to a host that can. */
+    /**
+     * Fails if this host no longer has the IP address under which it joined the Swarm, and another host can take
+     * over. Such a node is cut off from its overlay networks and cannot heal the Swarm.
+     */
     static Optional<ProbeResult> lostAddress(
             LatestSwarmSnapshot.Poll poll, Set<InetAddress> vips, LocalAddresses host) {
-        SwarmSnapshot seen = poll.snapshot();
-        InetAddress known = AdvertiseAddress.literal(seen.nodeAddress());
-        // It is a worker for some time before it joins again.
-        return (seen.state() == SwarmState.NO_LEADER || seen.state() == SwarmState.WORKER)
-                        && known != null
-                        // A host in FAULT would never get a virtual address back.
-                        && !vips.contains(known)
-                        && host.replacementFor(known) != null
-                        && poll.othersLeadOrCanHeal().getAsBoolean()
-                ? bad("this host has lost " + seen.nodeAddress() + ", by which the Swarm knows it")
-                : Optional.empty();
+        SwarmSnapshot snapshot = poll.snapshot();
+        InetAddress nodeAddress = AdvertiseAddress.literal(snapshot.nodeAddress());
+        // A manager whose address has changed is a worker for some time before it rejoins.
+        boolean affectedState = snapshot.state() == SwarmState.NO_LEADER || snapshot.state() == SwarmState.WORKER;
+        // If the node address is a virtual address, a host in FAULT would never get it back.
+        if (!affectedState || nodeAddress == null || vips.contains(nodeAddress)) {
+            return Optional.empty();
+        }
+        if (host.replacementFor(nodeAddress) != null
+                && poll.othersLeadOrCanHeal().getAsBoolean()) {
+            return unhealthy("this host has lost " + snapshot.nodeAddress() + ", by which the Swarm knows it");
+        }
+        return Optional.empty();
     }
 
-    private static Optional<ProbeResult> withLeader(SwarmSnapshot seen) {
-        Optional<SwarmNode> self = seen.self();
+    private static Optional<ProbeResult> checkNodeState(SwarmSnapshot snapshot) {
+        Optional<SwarmNode> self = snapshot.self();
         if (self.isEmpty()) {
-            return bad("the leader does not know this node");
+            return unhealthy("the leader does not know this node");
         }
         SwarmNode node = self.get();
         // After a change of leader every node is "unknown" for a while. That does not mean down.
         boolean lost = node.state().equals("down") || node.state().equals("disconnected");
         if (lost) {
-            return bad("node " + node.state());
+            return unhealthy("node " + node.state());
         }
         if (node.availability().equals("drain")) {
-            return bad("node drained");
+            return unhealthy("node drained");
         }
-        return good("node " + node.state() + ", " + node.availability());
+        return healthy("node " + node.state() + ", " + node.availability());
     }
 
-    private static Optional<ProbeResult> good(String detail) {
+    private static Optional<ProbeResult> healthy(String detail) {
         return Optional.of(ProbeResult.of(true, detail));
     }
 
-    private static Optional<ProbeResult> bad(String detail) {
+    private static Optional<ProbeResult> healthyWithoutPreemption(String detail) {
+        return Optional.of(new ProbeResult(true, IN_DOUBT, detail));
+    }
+
+    private static Optional<ProbeResult> unhealthy(String detail) {
         return Optional.of(ProbeResult.of(false, detail));
     }
 

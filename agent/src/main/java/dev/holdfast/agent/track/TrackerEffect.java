@@ -6,11 +6,11 @@ import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
 import dev.holdfast.vrrp.policy.RiseFall;
 
 /**
- * The current effect of one tracker on one instance.
+ * The current effect of one tracker (a health check) on the priority of one VRRP instance.
  *
  * @param tracker the tracker's status
- * @param weight the weight for this instance, -254..254; 0 means that a failure is a fault
- * @param points what it adds to the priority now, -254..254, before the sum is cut to 1..254
+ * @param weight the configured weight for this instance, -254..254; 0 means that a failure is a fault
+ * @param points the amount that the tracker currently adds to the priority, before the sum is clamped to 1..254
  * @param fault whether this tracker keeps the instance in FAULT
  */
 public record TrackerEffect(TrackerStatus tracker, int weight, int points, boolean fault) {

@@ -5,17 +5,20 @@ import dev.holdfast.vrrp.policy.RiseFall;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs one {@link Probe} at a fixed rate on its own virtual thread. Checks never overlap. */
+/**
+ * Runs one {@link Probe} at a fixed rate on its own virtual thread, and debounces the results into an UP or DOWN
+ * state with {@link RiseFall}. Checks never overlap.
+ */
 final class TrackerThread implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TrackerThread.class);
 
     private final Probe probe;
-    private final Runnable changed;
+    private final Runnable onChange;
     private final RiseFall riseFall;
     private final boolean replacesAnother;
     private final Thread thread;
@@ -24,21 +27,21 @@ final class TrackerThread implements AutoCloseable {
     /**
      * Creates a tracker without starting it.
      *
-     * @param before the status of the tracker that this one replaces, kept until there is a new result; or null
-     * @param changed called on the tracker's thread after its state or value changed
+     * @param previous the status of the tracker that this one replaces in a reload, which is kept until a new result
+     * @param onChange called on the tracker's thread after its state or value changed
      */
-    TrackerThread(Probe probe, @Nullable TrackerStatus before, Runnable changed) {
+    TrackerThread(Probe probe, Optional<TrackerStatus> previous, Runnable onChange) {
         this.probe = probe;
-        this.changed = changed;
+        this.onChange = onChange;
         this.riseFall = new RiseFall(probe.rise(), probe.fall());
-        this.replacesAnother = before != null;
-        TrackerStatus start = before == null ? TrackerStatus.unknown(probe.name(), probe.kind()) : before;
-        RiseFall.State state = start.state() == RiseFall.State.UNKNOWN ? probe.initialState() : start.state();
+        this.replacesAnother = previous.isPresent();
+        TrackerStatus initial = previous.orElseGet(() -> TrackerStatus.unknown(probe.name(), probe.kind()));
+        RiseFall.State state = initial.state() == RiseFall.State.UNKNOWN ? probe.initialState() : initial.state();
         if (state != RiseFall.State.UNKNOWN) {
             riseFall.record(state == RiseFall.State.UP);
         }
-        this.status = new TrackerStatus(probe.name(), probe.kind(), state, start.value(), start.detail());
-        this.thread = Thread.ofVirtual().name("track-" + probe.name()).unstarted(this::work);
+        this.status = new TrackerStatus(probe.name(), probe.kind(), state, initial.value(), initial.detail());
+        this.thread = Thread.ofVirtual().name("track-" + probe.name()).unstarted(this::runChecks);
     }
 
     void start() {
@@ -68,16 +71,18 @@ final class TrackerThread implements AutoCloseable {
         }
     }
 
-    private void work() {
-        long next = System.nanoTime();
+    private void runChecks() {
+        long nextCheckNanos = System.nanoTime();
         try {
             if (!replacesAnother) {
                 probe.prepare();
             }
             while (!Thread.interrupted()) {
                 check();
-                next = Math.max(next + probe.interval().toNanos(), System.nanoTime());
-                for (long left = next - System.nanoTime(); left > 0; left = next - System.nanoTime()) {
+                nextCheckNanos = Math.max(nextCheckNanos + probe.interval().toNanos(), System.nanoTime());
+                for (long left = nextCheckNanos - System.nanoTime();
+                        left > 0;
+                        left = nextCheckNanos - System.nanoTime()) {
                     if (Thread.currentThread().isInterrupted()) {
                         return;
                     }
@@ -85,18 +90,21 @@ final class TrackerThread implements AutoCloseable {
                 }
             }
         } catch (InterruptedException e) {
-            // Closed.
+            // The tracker was closed.
         }
     }
 
-    /** Counts an exception as a failed check. Otherwise the thread would end and leave a stale result. */
+    /**
+     * Runs one check. An I/O error keeps the previous state. Any other exception counts as a failed check, because
+     * the thread would otherwise die and leave a stale result.
+     */
     private void check() throws InterruptedException {
         try {
             probe.check(this::record);
         } catch (IOException e) {
             TrackerStatus last = status;
-            String why = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
-            String detail = "can't be read, keeps value " + last.value() + ": " + why;
+            String reason = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
+            String detail = "can't be read, keeps value " + last.value() + ": " + reason;
             if (!detail.equals(last.detail())) {
                 LOG.warn("{} {} {}", title(probe.kind()), probe.name(), detail);
                 status = new TrackerStatus(probe.name(), probe.kind(), last.state(), last.value(), detail);
@@ -108,14 +116,14 @@ final class TrackerThread implements AutoCloseable {
     }
 
     private void record(ProbeResult result) {
-        TrackerStatus before = status;
-        boolean isNew = riseFall.record(result.success());
+        TrackerStatus previous = status;
+        boolean stateChanged = riseFall.record(result.success());
         boolean falling = !result.success() && riseFall.state() == RiseFall.State.UP;
         String detail = result.detail() + (falling ? "; DOWN after " + probe.fall() + " failures in a row" : "");
         status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), result.value(), detail);
-        if (isNew || before.value() != result.value()) {
+        if (stateChanged || previous.value() != result.value()) {
             LOG.info("{} {} is {}: {}", title(probe.kind()), probe.name(), riseFall.state(), result.log());
-            changed.run();
+            onChange.run();
         }
     }
 

@@ -25,23 +25,23 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the trackers and computes the effective priority of each instance. A tracker runs once, even if several
- * instances use it. A tracker without a result causes no fault and adds no weight.
+ * Runs the trackers (health checks) and computes the effective VRRP priority of each instance from their
+ * results. A tracker runs only once even if several instances use it. A tracker without a result has no effect.
  *
- * <p>A host that has just started must not take the address from a healthy host before it knows its own health. So an
- * instance does not preempt until all its trackers have a result, or {@link #FIRST_RESULTS_TIMEOUT} has passed.
+ * <p>A host that has just started must not take the address from a healthy host before it knows its own health.
+ * So an instance does not preempt until all its trackers have a result, or {@link #FIRST_RESULTS_TIMEOUT} has
+ * passed.
  */
 public final class Trackers implements AutoCloseable {
-    /** Short, because the hand-over of addresses waits for it. */
+    /** The wait for trackers at shutdown. It is short, because it delays the hand-over of the addresses. */
     private static final Duration STOP_TIMEOUT = Duration.ofMillis(500);
 
     /** Longer than a manager needs to rejoin its Swarm. A tracker with no result by then may never have one. */
     private static final Duration FIRST_RESULTS_TIMEOUT = Duration.ofMinutes(2);
 
-    private final BiConsumer<String, EffectivePriority> outcome;
+    private final BiConsumer<String, EffectivePriority> listener;
     private final InterfaceProbe.Links interfaces = new InterfaceProbe.Links();
     private final LatestSwarmSnapshot swarm;
 
@@ -66,13 +66,13 @@ public final class Trackers implements AutoCloseable {
     /**
      * Starts with no trackers.
      *
-     * @param outcome receives an instance's name and effective priority on each change. Called under a lock to keep the
+     * @param listener receives an instance's name and effective priority on each change. Called under a lock to keep the
      *     order, so it must return at once
      * @param swarm the latest Swarm snapshot
      */
-    public Trackers(BiConsumer<String, EffectivePriority> outcome, LatestSwarmSnapshot swarm) {
+    public Trackers(BiConsumer<String, EffectivePriority> listener, LatestSwarmSnapshot swarm) {
 
-        this.outcome = outcome;
+        this.listener = listener;
         this.swarm = swarm;
     }
 
@@ -98,33 +98,34 @@ public final class Trackers implements AutoCloseable {
         if (closed) {
             return;
         }
-        Set<String> before = instances.stream().map(InstanceConfig::name).collect(Collectors.toSet());
+        Set<String> previousNames = instances.stream().map(InstanceConfig::name).collect(Collectors.toSet());
         configured = config.trackers().stream().map(Probe::of).collect(Collectors.toMap(TrackerId::of, probe -> probe));
         instances = config.groupedInstances();
         instances.stream()
                 .map(InstanceConfig::name)
-                .filter(name -> !before.contains(name))
+                .filter(name -> !previousNames.contains(name))
                 .forEach(this::startFirstResultsTimer);
-        Map<Probe, TrackerThread> old = new HashMap<>(running);
-        Map<TrackerId, TrackerStatus> known = statusById(old.values());
-        Map<Probe, TrackerThread> now = new HashMap<>();
-        List<TrackerThread> fresh = new ArrayList<>();
+        Map<Probe, TrackerThread> obsolete = new HashMap<>(running);
+        Map<TrackerId, TrackerStatus> previousStatuses = statusById(obsolete.values());
+        Map<Probe, TrackerThread> updated = new HashMap<>();
+        List<TrackerThread> created = new ArrayList<>();
         instances.stream().flatMap(this::probes).distinct().forEach(probe -> {
-            TrackerThread tracker = old.remove(probe);
+            TrackerThread tracker = obsolete.remove(probe);
             if (tracker == null) {
-                tracker = new TrackerThread(probe, known.get(TrackerId.of(probe)), this::publish);
-                fresh.add(tracker);
+                tracker = new TrackerThread(
+                        probe, Optional.ofNullable(previousStatuses.get(TrackerId.of(probe))), this::publish);
+                created.add(tracker);
             }
-            now.put(probe, tracker);
+            updated.put(probe, tracker);
         });
-        running = now;
-        old.values().forEach(TrackerThread::close);
+        running = updated;
+        obsolete.values().forEach(TrackerThread::close);
         published
                 .keySet()
                 .retainAll(instances.stream().map(InstanceConfig::name).toList());
         // Report to all instances: one that the reload recreated does not know its effective priority.
         publish(true);
-        fresh.forEach(TrackerThread::start);
+        created.forEach(TrackerThread::start);
     }
 
     /** Returns the effective priority of an instance, or the base priority if the instance is unknown. Never blocks. */
@@ -138,7 +139,7 @@ public final class Trackers implements AutoCloseable {
     public synchronized List<TrackerEffect> contributions(String instance) {
         return instances.stream()
                 .filter(candidate -> candidate.name().equals(instance))
-                .flatMap(found -> Stream.concat(contributions(found), outdone(found).stream()))
+                .flatMap(found -> Stream.concat(contributions(found), servicePenalty(found).stream()))
                 .toList();
     }
 
@@ -149,18 +150,18 @@ public final class Trackers implements AutoCloseable {
                                 tracked, tracker(probe(instance, kind, tracked)).status())));
     }
 
-    private Optional<TrackerEffect> outdone(InstanceConfig instance) {
-        return fitness.get(instance.name()) != Following.Fitness.OUTDONE
-                ? Optional.empty()
-                : Optional.of(new TrackerEffect(
-                        new TrackerStatus(
-                                "services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, "another host serves better"),
-                        -TrackerState.MAX_WEIGHT,
-                        -TrackerState.MAX_WEIGHT,
-                        false));
+    /** Returns a synthetic tracker with the maximum penalty if another host would serve the instance's addresses better. */
+    private Optional<TrackerEffect> servicePenalty(InstanceConfig instance) {
+        if (fitness.get(instance.name()) != Following.Fitness.OUTDONE) {
+            return Optional.empty();
+        }
+        TrackerStatus status =
+                new TrackerStatus("services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, "another host serves better");
+        int penalty = -TrackerState.MAX_WEIGHT;
+        return Optional.of(new TrackerEffect(status, penalty, penalty, /* fault= */ false));
     }
 
-    /** Every running tracker. */
+    /** Returns the status of every running tracker. */
     public synchronized List<TrackerStatus> all() {
         return List.copyOf(statusById(running.values()).values());
     }
@@ -177,28 +178,28 @@ public final class Trackers implements AutoCloseable {
     /** Stops all trackers and waits briefly for their scripts to end. */
     @Override
     public void close() {
-        List<TrackerThread> ended;
+        List<TrackerThread> stopped;
         synchronized (this) {
             closed = true;
-            ended = List.copyOf(running.values());
-            ended.forEach(TrackerThread::close);
+            stopped = List.copyOf(running.values());
+            stopped.forEach(TrackerThread::close);
             running = Map.of();
             instances = List.of();
         }
         // Wait outside the lock, because a tracker may need it.
         long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
-        ended.forEach(tracker -> tracker.awaitEnd(deadline - System.nanoTime()));
+        stopped.forEach(tracker -> tracker.awaitEnd(deadline - System.nanoTime()));
     }
 
     private void publish() {
         publish(false);
     }
 
-    private synchronized void publish(boolean all) {
+    private synchronized void publish(boolean includeUnchanged) {
         for (InstanceConfig instance : instances) {
-            EffectivePriority now = effective(instance);
-            if (!now.equals(published.put(instance.name(), now)) || all) {
-                outcome.accept(instance.name(), now);
+            EffectivePriority priority = effective(instance);
+            if (!priority.equals(published.put(instance.name(), priority)) || includeUnchanged) {
+                listener.accept(instance.name(), priority);
             }
         }
     }
@@ -206,31 +207,37 @@ public final class Trackers implements AutoCloseable {
     private EffectivePriority effective(InstanceConfig instance) {
         List<TrackerState> states = new ArrayList<>();
         if (maintenance) {
-            states.add(new TrackerState("maintenance", 0, false, false));
+            states.add(failedTracker("maintenance", 0));
         }
-        boolean complete = true;
-        boolean inDoubt = fitness.getOrDefault(instance.name(), Following.Fitness.FIT) != Following.Fitness.FIT;
-        outdone(instance)
-                .ifPresent(
-                        effect -> states.add(new TrackerState(effect.tracker().name(), effect.weight(), false, false)));
+        boolean allHaveRun = true;
+        boolean mustNotPreempt = fitness.getOrDefault(instance.name(), Following.Fitness.FIT) != Following.Fitness.FIT;
+        servicePenalty(instance)
+                .ifPresent(effect -> states.add(failedTracker(effect.tracker().name(), effect.weight())));
         for (TrackerKind kind : TrackerKind.values()) {
             for (TrackerReference tracked : instance.track().of(kind)) {
                 TrackerStatus status = tracker(probe(instance, kind, tracked)).status();
-                inDoubt |= kind == TrackerKind.SWARM && status.value() == SwarmProbe.IN_DOUBT;
+                mustNotPreempt |= kind == TrackerKind.SWARM && status.value() == SwarmProbe.IN_DOUBT;
                 if (status.state() == RiseFall.State.UNKNOWN) {
                     // Do not wait for a tracker that has run and cannot be read.
-                    complete &= !status.detail().isEmpty();
+                    allHaveRun &= !status.detail().isEmpty();
                 } else {
                     states.add(TrackerEffect.state(tracked, status));
                 }
             }
         }
-        EffectivePriority known = EffectivePriority.of(instance.spec().priority(), states);
-        if (complete) {
+        EffectivePriority computed = EffectivePriority.of(instance.spec().priority(), states);
+        if (allHaveRun) {
             awaitingFirstResults.remove(instance.name());
         }
         return new EffectivePriority(
-                known.priority(), known.faults(), inDoubt || awaitingFirstResults.contains(instance.name()));
+                computed.priority(),
+                computed.faults(),
+                mustNotPreempt || awaitingFirstResults.contains(instance.name()));
+    }
+
+    /** Returns the state of a tracker that is down. A weight of 0 puts the instance into FAULT. */
+    private static TrackerState failedTracker(String name, int weight) {
+        return new TrackerState(name, weight, false, false);
     }
 
     private void startFirstResultsTimer(String instance) {
@@ -253,7 +260,7 @@ public final class Trackers implements AutoCloseable {
     private Probe probe(InstanceConfig instance, TrackerKind kind, TrackerReference tracked) {
         if (kind == TrackerKind.SWARM) {
             Set<InetAddress> vips = instances.stream()
-                    .flatMap(each -> each.spec().addresses().stream())
+                    .flatMap(other -> other.spec().addresses().stream())
                     .map(vip -> vip.address().toInetAddress())
                     .collect(Collectors.toSet());
             return new SwarmProbe(tracked.name(), instance.track().swarm().orElseThrow(), vips, swarm);
@@ -261,7 +268,7 @@ public final class Trackers implements AutoCloseable {
         if (kind == TrackerKind.INTERFACE) {
             return new InterfaceProbe(tracked.name(), interfaces);
         }
-        @Nullable Probe probe = configured.get(new TrackerId(kind, tracked.name()));
+        Probe probe = configured.get(new TrackerId(kind, tracked.name()));
         if (probe == null) {
             throw new IllegalArgumentException("there is no " + kind.label() + " " + tracked.name());
         }
@@ -269,7 +276,7 @@ public final class Trackers implements AutoCloseable {
     }
 
     private TrackerThread tracker(Probe probe) {
-        @Nullable TrackerThread tracker = running.get(probe);
+        TrackerThread tracker = running.get(probe);
         if (tracker == null) {
             throw new IllegalStateException("no tracker runs for " + probe.name());
         }

@@ -1,4 +1,7 @@
-/** Trackers, whose results decide an instance's effective priority and can put it into FAULT. */
+/**
+ * Trackers: health checks of scripts, ports, files, processes, interfaces and the Swarm. As in keepalived, their
+ * results change a VRRP instance's priority or put it into FAULT. Start at {@code Trackers}.
+ */
 @NullMarked
 package dev.holdfast.agent.track;
 

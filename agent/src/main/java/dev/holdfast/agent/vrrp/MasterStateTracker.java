@@ -7,27 +7,29 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Tells healing whether this host is MASTER of any instance. */
+/**
+ * Tracks whether this host is MASTER of at least one VRRP instance, and notifies a listener when that changes.
+ * Healing depends on it, because only a MASTER may repair the Swarm. This class is thread-safe.
+ */
 public final class MasterStateTracker {
 
     private final Set<RouterId> masters = new HashSet<>();
     private @Nullable Consumer<Boolean> listener;
 
-    /** An instance entered a state. */
+    /** Records a state transition of an instance. */
     public synchronized void entered(RouterId instance, VrrpState state) {
-        boolean wasMaster = !masters.isEmpty();
+        boolean wasMaster = isMaster();
         if (state == VrrpState.MASTER) {
             masters.add(instance);
         } else {
             masters.remove(instance);
         }
-        if (wasMaster == masters.isEmpty()) {
-
+        if (wasMaster != isMaster()) {
             notifyListener();
         }
     }
 
-    /** Whether this host is MASTER of anything. */
+    /** Returns whether this host is MASTER of at least one instance. */
     public synchronized boolean isMaster() {
         return !masters.isEmpty();
     }
@@ -35,14 +37,13 @@ public final class MasterStateTracker {
     /**
      * Sets the listener and sends it the current state.
      *
-     * @param next receives whether this host is MASTER. Must not block
+     * @param newListener receives whether this host is MASTER. Must not block
      */
-    public synchronized void setListener(Consumer<Boolean> next) {
-        listener = next;
+    public synchronized void setListener(Consumer<Boolean> newListener) {
+        listener = newListener;
         notifyListener();
     }
 
-    /** Removes the listener. */
     public synchronized void removeListener() {
         listener = null;
     }

@@ -12,42 +12,45 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs priority changes. If configured, also sends them to the FIFO, like keepalived's notify_priority_changes. */
+/**
+ * Logs changes of a VRRP instance's effective priority. If configured, it also publishes them to the notify
+ * FIFO, like keepalived's {@code notify_priority_changes}.
+ */
 public final class PriorityLog {
     private static final Logger LOG = LoggerFactory.getLogger(PriorityLog.class);
 
     private final Function<InstanceSpec, VrrpState> states;
-    private final Consumer<NotifyEvent> stream;
-    private final Map<String, Integer> last = new HashMap<>();
+    private final Consumer<NotifyEvent> publisher;
+    private final Map<String, Integer> lastPriorities = new HashMap<>();
 
     /**
-     * Creates the log; no priority is known yet.
+     * Creates the log.
      *
-     * @param states an instance's state
-     * @param stream takes the events
+     * @param states looks up the current state of an instance
+     * @param publisher receives the events for the FIFO
      */
-    public PriorityLog(Function<InstanceSpec, VrrpState> states, Consumer<NotifyEvent> stream) {
+    public PriorityLog(Function<InstanceSpec, VrrpState> states, Consumer<NotifyEvent> publisher) {
         this.states = states;
-        this.stream = stream;
+        this.publisher = publisher;
     }
 
     /** Takes an instance's effective priority, and reports it if it changed. */
     public synchronized void update(VrrpConfig config, String name, int priority) {
         config.instance(name).ifPresent(instance -> {
-            Integer before = last.put(name, priority);
+            Integer before = lastPriorities.put(name, priority);
             int old = before == null ? instance.spec().priority() : before;
-            if (old != priority) {
-                LOG.info(LogRateLimiter.ALWAYS, "({}) Changing effective priority from {} to {}", name, old, priority);
+            if (old == priority) {
+                return;
+            }
+            LOG.info(LogRateLimiter.ALWAYS, "({}) Changing effective priority from {} to {}", name, old, priority);
+            if (!instance.hooks().priorityChanges()) {
+                return;
             }
             VrrpState state = states.apply(instance.spec());
-            boolean isActive = state == VrrpState.MASTER || state == VrrpState.BACKUP;
-            if (old != priority && isActive && instance.hooks().priorityChanges()) {
-                stream.accept(new NotifyEvent(
-                        name,
-                        state == VrrpState.MASTER
-                                ? NotifyEvent.State.MASTER_PRIORITY
-                                : NotifyEvent.State.BACKUP_PRIORITY,
-                        priority));
+            if (state == VrrpState.MASTER) {
+                publisher.accept(new NotifyEvent(name, NotifyEvent.State.MASTER_PRIORITY, priority));
+            } else if (state == VrrpState.BACKUP) {
+                publisher.accept(new NotifyEvent(name, NotifyEvent.State.BACKUP_PRIORITY, priority));
             }
         });
     }

@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens to the engine on its event loop: writes the log lines, remembers each instance's state and
- * passes transitions on. Nothing in here blocks.
+ * Receives the VRRP engine's events. It logs them, remembers the state of each instance and sync group, and
+ * forwards transitions to the hooks, the history and healing. It runs on the VRRP event loop, so nothing here
+ * may block.
  */
 public final class TransitionLog implements EngineListener {
     private static final Logger LOG = LoggerFactory.getLogger(TransitionLog.class);
@@ -37,32 +38,35 @@ public final class TransitionLog implements EngineListener {
     private final Consumer<Move> history;
     private final MasterStateTracker mastership;
     private final Trackers trackers;
-    private final Consumer<NotifyEvent> next;
-    private final Consumer<NotifyEvent> afterRival;
+    private final Consumer<NotifyEvent> onTransition;
+    private final Consumer<NotifyEvent> onRivalGone;
 
     /**
-     * @param next takes each transition of an instance or a sync group. It runs on the event loop and must not block
-     * @param afterRival likewise, for a MASTER that has outlasted a rival
+     * Creates the listener. None of the consumers may block.
+     *
+     * @param history receives each move of a virtual address to or from this host
+     * @param onTransition receives each transition of an instance or a sync group
+     * @param onRivalGone is called when a competing MASTER has stepped down and this host remains MASTER
      */
     public TransitionLog(
             Consumer<Move> history,
             MasterStateTracker mastership,
             Trackers trackers,
-            Consumer<NotifyEvent> next,
-            Consumer<NotifyEvent> afterRival) {
+            Consumer<NotifyEvent> onTransition,
+            Consumer<NotifyEvent> onRivalGone) {
         this.history = history;
         this.mastership = mastership;
         this.trackers = trackers;
-        this.next = next;
-        this.afterRival = afterRival;
+        this.onTransition = onTransition;
+        this.onRivalGone = onRivalGone;
     }
 
-    /** The effective priority now. */
+    /** Returns the instance's current effective priority. */
     public int priority(InstanceSpec instance) {
         return trackers.effective(instance.name(), instance.priority()).priority();
     }
 
-    /** The state last entered. */
+    /** Returns the state that the instance last entered. */
     public VrrpState state(InstanceSpec instance) {
         return states.getOrDefault(instance.id(), VrrpState.INIT);
     }
@@ -81,7 +85,7 @@ public final class TransitionLog implements EngineListener {
         if (!ServiceRouters.isOne(instance.name())) {
             mastership.entered(instance.id(), to);
         }
-        next.accept(new NotifyEvent(instance.name(), NotifyEvent.State.of(to), priority(instance)));
+        onTransition.accept(new NotifyEvent(instance.name(), NotifyEvent.State.of(to), priority(instance)));
     }
 
     @Override
@@ -97,23 +101,27 @@ public final class TransitionLog implements EngineListener {
                 reason,
                 other,
                 silence,
-                () -> failing(instance.name(), reason),
+                () -> describeFailingTrackers(instance.name(), reason),
                 System.nanoTime()));
     }
 
-    private String failing(String instance, TransitionReason reason) {
+    private String describeFailingTrackers(String instance, TransitionReason reason) {
         if (ServiceRouters.isOne(instance) && reason == TransitionReason.TRACKER_FAILED) {
             return "its service is not ready there";
         }
         return trackers.contributions(instance).stream()
-                .filter(effect ->
-                        effect.fault() || effect.points() < 0 || (effect.weight() > 0 && effect.points() == 0))
+                .filter(TransitionLog::isFailing)
                 .map(TrackerEffect::tracker)
-                .map(it -> "the check " + it.name() + " fails" + Layout.bracketed(it.detail()))
+                .map(tracker -> "the check " + tracker.name() + " fails" + Layout.bracketed(tracker.detail()))
                 .collect(Collectors.joining("; "));
     }
 
-    /** The state that a sync group last entered. */
+    private static boolean isFailing(TrackerEffect effect) {
+        boolean withholdsBonus = effect.weight() > 0 && effect.points() == 0;
+        return effect.fault() || effect.points() < 0 || withholdsBonus;
+    }
+
+    /** Returns the state that the sync group last entered. */
     public VrrpState groupState(String group) {
         return groups.getOrDefault(group, VrrpState.INIT);
     }
@@ -121,14 +129,14 @@ public final class TransitionLog implements EngineListener {
     @Override
     public void rivalGone(InstanceSpec instance) {
         LOG.info("({}) the other MASTER has given way", instance.name());
-        afterRival.accept(new NotifyEvent(instance.name(), NotifyEvent.State.MASTER, priority(instance)));
+        onRivalGone.accept(new NotifyEvent(instance.name(), NotifyEvent.State.MASTER, priority(instance)));
     }
 
     @Override
     public void groupChanged(String group, VrrpState from, VrrpState to) {
         groups.put(group, to);
         LOG.info(LogRateLimiter.ALWAYS, "VRRP_Group({}) Syncing instances to {} state", group, to);
-        next.accept(NotifyEvent.ofGroup(group, to));
+        onTransition.accept(NotifyEvent.ofGroup(group, to));
     }
 
     @Override

@@ -20,28 +20,44 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** What the agent needs of {@link VrrpEngine}. It is an interface, so that tests can run without a kernel. */
+/**
+ * The operations of {@link VrrpEngine} that the agent uses; see that class for details. This interface lets
+ * tests replace the engine, which needs raw sockets.
+ */
 public interface VrrpEngineApi {
-    CompletableFuture<Optional<String>> realTime(boolean wanted);
+    /** Turns real-time scheduling on or off. The result holds the error if the kernel refuses. */
+    CompletableFuture<Optional<String>> realTime(boolean enabled);
 
+    /**
+     * Applies a configuration. New instances named in {@code tracked} do not preempt until {@link #track} allows it.
+     */
     CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked);
 
-    CompletableFuture<Void> track(String instance, EffectivePriority now);
+    /** Sets an instance's effective priority and faults, as computed from its trackers. */
+    CompletableFuture<Void> track(String instance, EffectivePriority priority);
 
+    /** Returns the status of each instance. */
     CompletableFuture<List<InstanceStatus>> status();
 
+    /** Returns the status of the engine as a whole. */
     CompletableFuture<EngineStatus> engineStatus();
 
+    /** Returns the counts of rejected packets that belong to no instance. */
     CompletableFuture<Map<String, Map<RejectReason, Long>>> rejectedByInterface();
 
+    /** Hands the MASTER role over to another host, for one instance or, if empty, for all. */
     CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance);
 
+    /** Lets an instance preempt again after {@link #handOver}. */
     CompletableFuture<Void> standForElection(String instance);
 
+    /** Warms up the JVM with dummy take-overs, so that a real one runs compiled code. */
     void rehearse(int takeOvers);
 
+    /** Hands all addresses over and then stops. */
     CompletableFuture<Void> leave(Duration timeout);
 
+    /** Releases all addresses and stops immediately. */
     CompletableFuture<Void> stop();
 
     /**
@@ -50,13 +66,13 @@ public interface VrrpEngineApi {
      * @throws IllegalArgumentException if the engine refuses the request as invalid
      * @throws EngineException if it fails or takes too long
      */
-    static <T extends @Nullable Object> T await(CompletableFuture<T> done, Duration timeout) {
+    static <T extends @Nullable Object> T await(CompletableFuture<T> future, Duration timeout) {
         try {
-            return done.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw switch (e.getCause()) {
-                case EngineException known -> known;
-                case IllegalArgumentException known -> known;
+                case EngineException cause -> cause;
+                case IllegalArgumentException cause -> cause;
                 case null, default -> new EngineException("the engine failed: " + e.getCause(), e);
             };
         } catch (TimeoutException e) {
@@ -72,8 +88,8 @@ public interface VrrpEngineApi {
         VrrpEngine engine = new VrrpEngine(listener);
         return new VrrpEngineApi() {
             @Override
-            public CompletableFuture<Optional<String>> realTime(boolean wanted) {
-                return engine.realTime(wanted);
+            public CompletableFuture<Optional<String>> realTime(boolean enabled) {
+                return engine.realTime(enabled);
             }
 
             @Override
@@ -82,8 +98,8 @@ public interface VrrpEngineApi {
             }
 
             @Override
-            public CompletableFuture<Void> track(String instance, EffectivePriority now) {
-                return engine.track(instance, now);
+            public CompletableFuture<Void> track(String instance, EffectivePriority priority) {
+                return engine.track(instance, priority);
             }
 
             @Override

@@ -1,4 +1,7 @@
-/** Connects the VRRP engine to the rest of the agent: its transitions, priorities and probes. */
+/**
+ * Adapters between the VRRP engine and the rest of the agent: its API, listeners for its state and priority
+ * changes, and ARP probes.
+ */
 @NullMarked
 package dev.holdfast.agent.vrrp;
 

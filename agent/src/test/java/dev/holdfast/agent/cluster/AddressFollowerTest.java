@@ -10,14 +10,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests which of a host's own addresses the other hosts probe to check the services behind a virtual address. */
 class AddressFollowerTest {
     private static final List<InterfaceInfo> INTERFACES = List.of(
-            card("wg0", "100.64.0.1/10"),
-            card("wlan0", "10.0.0.9/24"),
-            card("eth0", "192.168.1.2/24", "10.0.0.60/24", "fd00::60/64"),
-            card("eth1", "fe80::1/64", "fd01::60/64"));
+            networkInterface("wg0", "100.64.0.1/10"),
+            networkInterface("wlan0", "10.0.0.9/24"),
+            networkInterface("eth0", "192.168.1.2/24", "10.0.0.60/24", "fd00::60/64"),
+            networkInterface("eth1", "fe80::1/64", "fd01::60/64"));
 
-    private static InterfaceInfo card(String name, String... addresses) {
+    private static InterfaceInfo networkInterface(String name, String... addresses) {
         return new InterfaceInfo(
                 1, name, true, true, Stream.of(addresses).map(VipAddress::parse).toList());
     }
@@ -30,7 +31,7 @@ class AddressFollowerTest {
         "fd00::70, eth0, 192.168.1.2",
         "fd01::70, eth1, fd01::60"
     })
-    void aHostIsProbedWhereClientsArrive(String virtual, String vrrpInterface, String expected) {
+    void choosesHostAddressOnInterfaceWhereClientsArrive(String virtual, String vrrpInterface, String expected) {
         assertThat(AddressFollower.hostAddress(IpAddress.parse(virtual), vrrpInterface, INTERFACES))
                 .contains(IpAddress.parse(expected));
     }

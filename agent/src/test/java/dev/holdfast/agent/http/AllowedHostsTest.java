@@ -7,6 +7,10 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests the Host header check against DNS rebinding, for a host named "pi1" with an alias and two search
+ * domains.
+ */
 class AllowedHostsTest {
     private final AllowedHosts hosts = AllowedHosts.of(
             List.of("Swarm.example.com"),
@@ -36,7 +40,7 @@ class AllowedHostsTest {
         "ads.example, false",
         "evil.milan, false"
     })
-    void onlyNamesThatNoWebSiteCanHaveAreServed(String host, boolean served) {
+    void permitsOnlyIpAddressesAndPrivateOrOwnNames(String host, boolean served) {
         assertThat(hosts.permits("/", new DefaultHttpHeaders().set("Host", host)))
                 .isEqualTo(served);
     }
@@ -51,7 +55,7 @@ class AllowedHostsTest {
         "/readyz, User-Agent, Mozilla/5.0, true",
         "/api/v1/status, User-Agent, Prometheus/3.5.0, false"
     })
-    void monitoringMayUseAnyName(String path, String header, String value, boolean served) {
+    void permitsAnyHostNameForMonitoring(String path, String header, String value, boolean served) {
         assertThat(hosts.permits(
                         path,
                         new DefaultHttpHeaders().set("Host", "any.example").set(header, value)))

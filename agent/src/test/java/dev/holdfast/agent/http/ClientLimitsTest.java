@@ -20,13 +20,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Readers that take nothing. */
+/** Tests the memory limit for pending responses, with real sockets whose clients never read. */
 @Timeout(30)
 class ClientLimitsTest {
-    private static final int QUARTER = (int) (ClientLimits.MAX_BYTES / 4);
+    private static final int QUARTER_OF_LIMIT = (int) (ClientLimits.MAX_BYTES / 4);
 
-    private final AtomicInteger cutOff = new AtomicInteger();
-    private final ClientLimits outgoing = new ClientLimits(_ -> cutOff.incrementAndGet());
+    private final AtomicInteger disconnects = new AtomicInteger();
+    private final ClientLimits limits = new ClientLimits(_ -> disconnects.incrementAndGet());
     private final List<Socket> sockets = new ArrayList<>();
     private final List<Listener> listeners = new ArrayList<>();
 
@@ -38,12 +38,12 @@ class ClientLimitsTest {
         }
     }
 
-    /** Starts an answer to a new client; {@return this side's socket} */
-    private Channel answer(byte[] body) throws IOException {
+    /** Starts writing the body to a new client, and returns the server's side of the connection. */
+    private Channel respondToNewClient(byte[] body) throws IOException {
         CompletableFuture<Channel> written = new CompletableFuture<>();
         listeners.add(new Listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1, client -> {
             client.config().setOption(ChannelOption.SO_SNDBUF, 4096);
-            var _ = outgoing.write(client, Unpooled.wrappedBuffer(body), body);
+            var _ = limits.write(client, Unpooled.wrappedBuffer(body), body);
             client.eventLoop().execute(() -> written.complete(client));
         }));
         sockets.add(new Socket());
@@ -52,28 +52,28 @@ class ClientLimitsTest {
     }
 
     @Test
-    void onePageForManyIsInMemoryOnceAndNobodyIsCutOffForIt() throws IOException {
-        byte[] page = new byte[QUARTER * 2];
+    void countsSharedResponseOnce() throws IOException {
+        byte[] page = new byte[QUARTER_OF_LIMIT * 2];
         List<Channel> clients = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            clients.add(answer(page));
+            clients.add(respondToNewClient(page));
         }
         assertThat(clients).allMatch(Channel::isOpen);
         assertThat(clients)
-                .as("what waits to be sent is the page itself, and no copy")
+                .as("the pending buffer wraps the page without copying it")
                 .map(client -> (ByteBuf) client.unsafe().outboundBuffer().current())
                 .allSatisfy(unsent -> assertThat(unsent.array()).isSameAs(page));
-        assertThat(cutOff).hasValue(0);
+        assertThat(disconnects).hasValue(0);
     }
 
     @Test
-    void whenOldPagesFillTheRoomWhoeverReadsForTheLongestGoesFirst() throws IOException {
+    void disconnectsOldestReadersAboveMemoryLimit() throws IOException {
         List<Channel> clients = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
-            clients.add(answer(new byte[QUARTER]));
+            clients.add(respondToNewClient(new byte[QUARTER_OF_LIMIT]));
         }
         assertThat(clients.subList(0, 2)).noneMatch(Channel::isOpen);
         assertThat(clients.subList(2, 6)).allMatch(Channel::isOpen);
-        await().untilAtomic(cutOff, org.hamcrest.Matchers.is(2));
+        await().untilAtomic(disconnects, org.hamcrest.Matchers.is(2));
     }
 }

@@ -33,6 +33,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Tests routing, security headers and resource limits of a real {@link HttpApi} that serves fixed pages on
+ * loopback.
+ */
 @Timeout(60)
 class HttpApiTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -95,19 +99,19 @@ class HttpApiTest {
         "/api, 404, ",
         "/../etc/passwd, 404, "
     })
-    void aPathIsItsPage(String path, int status, String body) throws Exception {
-        HttpResponse<String> answer = send("GET", path);
-        assertThat(answer.statusCode()).isEqualTo(status);
+    void routesEachPathToItsPage(String path, int status, String body) throws Exception {
+        HttpResponse<String> response = send("GET", path);
+        assertThat(response.statusCode()).isEqualTo(status);
         if (body != null) {
-            assertThat(answer.body()).isEqualTo(body);
+            assertThat(response.body()).isEqualTo(body);
         }
     }
 
     @Test
-    void theFrontPageRunsItsOwnScriptAloneAndLoadsNothingFromElsewhere() throws Exception {
-        HttpResponse<String> answer = send("GET", "/");
-        String page = answer.body();
-        assertThat(answer.headers().firstValue("Content-Type")).contains("text/html; charset=utf-8");
+    void restrictsStatusPageToItsOwnScriptAndStyle() throws Exception {
+        HttpResponse<String> response = send("GET", "/");
+        String page = response.body();
+        assertThat(response.headers().firstValue("Content-Type")).contains("text/html; charset=utf-8");
         assertThat(page).contains("/api/v1/cluster", "/api/v1/status", "/metrics", "<main", "lang=\"en\"");
         assertThat(page)
                 .doesNotContain("innerHTML =", "insertAdjacentHTML", "document.write", "eval(", "style=", "onclick=\"");
@@ -116,7 +120,7 @@ class HttpApiTest {
                         .results()
                         .map(found -> found.group(1)))
                 .allMatch(target -> target.startsWith("/"));
-        String policy = answer.headers().firstValue("Content-Security-Policy").orElseThrow();
+        String policy = response.headers().firstValue("Content-Security-Policy").orElseThrow();
         assertThat(policy)
                 .contains("default-src 'none'", "connect-src 'self'", "frame-ancestors 'none'")
                 .contains("script-src '" + sha256(between(page, "<script>", "</script>")) + "'")
@@ -135,48 +139,48 @@ class HttpApiTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/", "/metrics", "/api/v1/status", "/api/v1/events", "/nothing"})
-    void noBrowserGuessesATypeOrShowsItInAnotherPage(String path) throws Exception {
-        HttpResponse<String> answer = send("HEAD", path);
-        assertThat(answer.headers().firstValue("X-Content-Type-Options")).contains("nosniff");
-        assertThat(answer.headers().firstValue("Content-Security-Policy"))
+    void forbidsContentSniffingAndFraming(String path) throws Exception {
+        HttpResponse<String> response = send("HEAD", path);
+        assertThat(response.headers().firstValue("X-Content-Type-Options")).contains("nosniff");
+        assertThat(response.headers().firstValue("Content-Security-Policy"))
                 .hasValueSatisfying(
                         policy -> assertThat(policy).contains("default-src 'none'", "frame-ancestors 'none'"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"POST", "PUT", "DELETE", "PATCH", "OPTIONS"})
-    void nothingCanBeChanged(String method) throws Exception {
-        HttpResponse<String> answer = send(method, "/api/v1/status");
-        assertThat(answer.statusCode()).isEqualTo(405);
-        assertThat(answer.headers().firstValue("Allow")).contains("GET, HEAD");
+    void rejectsMethodsOtherThanGetAndHead(String method) throws Exception {
+        HttpResponse<String> response = send(method, "/api/v1/status");
+        assertThat(response.statusCode()).isEqualTo(405);
+        assertThat(response.headers().firstValue("Allow")).contains("GET, HEAD");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"/", "/api/v1/status", "/api/v1/cluster", "/api/v1/events", "/metrics", "/%6detrics?x"})
-    void aWebSiteThatPointsItsNameHereReadsNothing(String path) throws Exception {
+    void rejectsDnsRebindingRequests(String path) throws Exception {
         String rest = path + " HTTP/1.1\r\nAccept-Language: en\r\nHost: ";
-        assertThat(raw("GET " + rest + "evil.example:9651\r\n\r\n"))
+        assertThat(sendRaw("GET " + rest + "evil.example:9651\r\n\r\n"))
                 .startsWith("HTTP/1.1 403 ")
                 .contains("unknown-host", "holdfast.http.allowed-hosts")
                 .doesNotContain("evil");
         assertThat(streams.refusals()).containsEntry(HttpRefusal.UNKNOWN_HOST, 1L);
-        assertThat(raw("HEAD " + rest + "swarm.example.com:9651\r\n\r\n")).startsWith("HTTP/1.1 200 ");
+        assertThat(sendRaw("HEAD " + rest + "swarm.example.com:9651\r\n\r\n")).startsWith("HTTP/1.1 200 ");
     }
 
     @Test
-    void aConnectionGetsOneAnswer() throws Exception {
-        assertThat(raw("GET /readyz HTTP/1.1\r\n\r\n".repeat(5))).containsOnlyOnce("200 OK");
+    void servesOneRequestPerConnection() throws Exception {
+        assertThat(sendRaw("GET /readyz HTTP/1.1\r\n\r\n".repeat(5))).containsOnlyOnce("200 OK");
     }
 
     @Test
-    void aPageThatHangsHoldsUpNoOtherAndOneThatFailsSaysSo() throws Exception {
+    void isolatesHangingPageAndReturns500WhenItFails() throws Exception {
         CompletableFuture<Void> began = new CompletableFuture<>();
         CompletableFuture<Void> end = new CompletableFuture<>();
         whileBuilding = () -> {
             began.complete(null);
             end.join();
         };
-        FutureTask<String> hanging = new FutureTask<>(() -> raw("GET /api/v1/cluster HTTP/1.0\r\n\r\n"));
+        FutureTask<String> hanging = new FutureTask<>(() -> sendRaw("GET /api/v1/cluster HTTP/1.0\r\n\r\n"));
         Thread.startVirtualThread(hanging);
         began.get();
         assertThat(send("GET", "/readyz").statusCode()).isEqualTo(200);
@@ -184,8 +188,8 @@ class HttpApiTest {
         assertThat(hanging.get()).startsWith("HTTP/1.1 500 ").doesNotContain("a detail");
     }
 
-    /** Ends its input after the request, as netcat does. */
-    private String raw(String request) throws IOException {
+    /** Sends a request, half-closes the connection as netcat does, and returns the whole response. */
+    private String sendRaw(String request) throws IOException {
         try (Socket socket =
                 new Socket(api.address().getAddress(), api.address().getPort())) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
@@ -195,33 +199,33 @@ class HttpApiTest {
     }
 
     @Test
-    void headIsAnsweredWithoutABody() throws Exception {
-        HttpResponse<String> answer = send("HEAD", "/metrics");
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.body()).isEmpty();
-        assertThat(answer.headers().firstValue("Content-Type")).contains("text/plain; version=0.0.4; charset=utf-8");
+    void respondsToHeadWithoutBody() throws Exception {
+        HttpResponse<String> response = send("HEAD", "/metrics");
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(response.body()).isEmpty();
+        assertThat(response.headers().firstValue("Content-Type")).contains("text/plain; version=0.0.4; charset=utf-8");
     }
 
     @Test
-    void clientsThatSendNothingHoldNobodyUp() throws Exception {
-        List<Socket> silent = new ArrayList<>();
+    void keepsServingWhileOtherClientsStall() throws Exception {
+        List<Socket> stalled = new ArrayList<>();
         try {
             for (int i = 0; i < 40; i++) {
                 Socket socket =
                         new Socket(api.address().getAddress(), api.address().getPort());
                 socket.getOutputStream().write("GET /metrics HT".getBytes(StandardCharsets.US_ASCII));
-                silent.add(socket);
+                stalled.add(socket);
             }
             assertThat(send("GET", "/readyz").statusCode()).isEqualTo(200);
         } finally {
-            for (Socket socket : silent) {
+            for (Socket socket : stalled) {
                 socket.close();
             }
         }
     }
 
     @Test
-    void whoTakesAllConnectionsShutsNobodyOutAlsoWithManyAddresses() throws Exception {
+    void servesNewClientDuringFloodFromSeveralAddresses() throws Exception {
         List<Socket> greedy = new ArrayList<>();
         try {
             for (int i = 0; i < 2 * ClientLimits.MAX_CLIENTS; i++) {
@@ -231,7 +235,7 @@ class HttpApiTest {
                 try {
                     socket.connect(api.address());
                 } catch (SocketException e) {
-                    // Refused before this thread had its turn.
+                    // The server evicted the connection before connect() returned.
                 }
             }
             await().until(() ->
@@ -258,10 +262,10 @@ class HttpApiTest {
         "'GET /%zz HTTP/1.1\r\n\r\n', 0, 400",
         "'GET / HTTP/2\r\n\r\n', 0, 400"
     })
-    void whatIsNoRequestOrTooLongIsRefusedWithAReason(String start, int more, int status) throws Exception {
+    void rejectsMalformedOrOversizedRequests(String start, int paddingBytes, int status) throws Exception {
         try (Socket socket =
                 new Socket(api.address().getAddress(), api.address().getPort())) {
-            socket.getOutputStream().write((start + "x".repeat(more)).getBytes(StandardCharsets.US_ASCII));
+            socket.getOutputStream().write((start + "x".repeat(paddingBytes)).getBytes(StandardCharsets.US_ASCII));
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
                     .startsWith("HTTP/1.1 " + status + " ")
                     .contains("bad request");
@@ -269,10 +273,10 @@ class HttpApiTest {
     }
 
     @Test
-    void whenDescriptorsRunOutItLetsGoOfItsOwnUntilThereAreSomeAgain() throws Exception {
+    void stopsServingWhileFileDescriptorsAreScarce() throws Exception {
         InetSocketAddress address = api.address();
         try (Socket idle = new Socket(address.getAddress(), address.getPort())) {
-            // Accepted, for the next one is answered.
+            // A response to a later connection proves that the idle one was accepted.
             assertThat(send("GET", "/readyz").statusCode()).isEqualTo(200);
             spareDescriptors.set(false);
             idle.setSoTimeout(10_000);
@@ -285,7 +289,7 @@ class HttpApiTest {
     }
 
     @Test
-    void aPortInUseIsTriedAgainUntilItIsFree() throws Exception {
+    void retriesBindWhilePortIsInUse() throws Exception {
         HttpApi waiting;
         try (ServerSocket occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             waiting = new HttpApi(
@@ -304,11 +308,11 @@ class HttpApiTest {
     }
 
     @Test
-    void afterTheEndNobodyAnswers() {
+    void refusesConnectionsAfterClose() {
         InetSocketAddress address = api.address();
         api.close();
         assertThat(api.address()).isNull();
-        // A process that is being started has all sockets of this one for a moment.
+        // Retry, because a child process that another test is forking briefly shares the listening socket.
         await().until(() -> {
             try (Socket _ = new Socket(address.getAddress(), address.getPort())) {
                 return false;
@@ -322,8 +326,8 @@ class HttpApiTest {
         return send(api, method, path);
     }
 
-    private HttpResponse<String> send(HttpApi to, String method, String path) throws Exception {
-        URI uri = new URI("http", null, "127.0.0.1", to.address().getPort(), path, null, null);
+    private HttpResponse<String> send(HttpApi server, String method, String path) throws Exception {
+        URI uri = new URI("http", null, "127.0.0.1", server.address().getPort(), path, null, null);
         return client.send(
                 HttpRequest.newBuilder(uri)
                         .timeout(Duration.ofSeconds(10))

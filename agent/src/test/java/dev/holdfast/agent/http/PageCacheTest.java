@@ -10,24 +10,25 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
+/** Tests that constant requests cause only occasional rebuilds of a page. */
 class PageCacheTest {
     @Test
-    void howeverManyAskItIsMadeForATenthOfTheTimeAndAllAreSentTheSameBytes() {
-        AtomicInteger made = new AtomicInteger();
-        long making = 20_000_000;
-        PageCache page = new PageCache(() -> {
-            long end = System.nanoTime() + making;
+    void sharesEachBuildForTenTimesItsBuildTime() {
+        AtomicInteger builds = new AtomicInteger();
+        long buildNanos = 20_000_000;
+        PageCache cache = new PageCache(() -> {
+            long end = System.nanoTime() + buildNanos;
             while (System.nanoTime() < end) {
                 LockSupport.parkNanos(end - System.nanoTime());
             }
-            return new Pages.Page(200, "text/plain", "page " + made.incrementAndGet());
+            return new Pages.Page(200, "text/plain", "page " + builds.incrementAndGet());
         });
         Set<byte[]> bodies = Collections.newSetFromMap(new IdentityHashMap<>());
         long start = System.nanoTime();
-        while (made.get() < 3) {
-            bodies.add(page.get().syncUninterruptibly().getNow().body());
+        while (builds.get() < 3) {
+            bodies.add(cache.get().syncUninterruptibly().getNow().body());
         }
-        assertThat(System.nanoTime() - start).isGreaterThan(2 * 10 * making);
+        assertThat(System.nanoTime() - start).isGreaterThan(2 * 10 * buildNanos);
         assertThat(bodies).hasSize(3);
     }
 }

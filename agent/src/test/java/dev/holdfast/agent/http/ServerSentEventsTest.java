@@ -22,29 +22,29 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Readers of raw sockets, as browsers are behind EventSource. */
+/** Tests the event stream of a real {@link HttpApi}, with plain sockets in place of a browser's EventSource. */
 @Timeout(90)
 class ServerSentEventsTest {
-    private final Counting feed = new Counting();
+    private final FakeFeed feed = new FakeFeed();
     private final ServerSentEvents streams = new ServerSentEvents(feed);
-    private final List<Socket> open = new ArrayList<>();
+    private final List<Socket> sockets = new ArrayList<>();
     private HttpApi api;
 
-    /** A feed whose versions a test makes. */
-    private static final class Counting implements Feed {
+    /** A feed to which the test publishes versions. */
+    private static final class FakeFeed implements Feed {
         private long number;
         private String json = "";
 
         @Override
-        public synchronized Optional<Version> next(long than, Duration limit) throws InterruptedException {
-            long end = System.nanoTime() + limit.toNanos();
-            for (long left = limit.toNanos(); number <= than && left > 0; left = end - System.nanoTime()) {
+        public synchronized Optional<Version> next(long afterVersion, Duration timeout) throws InterruptedException {
+            long end = System.nanoTime() + timeout.toNanos();
+            for (long left = timeout.toNanos(); number <= afterVersion && left > 0; left = end - System.nanoTime()) {
                 wait(left / 1_000_000 + 1);
             }
-            return number > than ? Optional.of(new Version(number, json)) : Optional.empty();
+            return number > afterVersion ? Optional.of(new Version(number, json)) : Optional.empty();
         }
 
-        synchronized void tell(String next) {
+        synchronized void publish(String next) {
             number++;
             json = next;
             notifyAll();
@@ -56,7 +56,7 @@ class ServerSentEventsTest {
         api = new HttpApi(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 List.of(),
-                new NoPages(),
+                new EmptyPages(),
                 streams,
                 Duration.ofMillis(50),
                 () -> true);
@@ -65,19 +65,20 @@ class ServerSentEventsTest {
 
     @AfterEach
     void stop() throws IOException {
-        for (Socket socket : open) {
+        for (Socket socket : sockets) {
             socket.close();
         }
         api.close();
     }
 
-    private Socket ask() throws IOException {
-        return ask("127.0.0.1");
+    private Socket openStream() throws IOException {
+        return openStream("127.0.0.1");
     }
 
-    private Socket ask(String from) throws IOException {
-        Socket socket = new Socket(api.address().getAddress(), api.address().getPort(), InetAddress.ofLiteral(from), 0);
-        open.add(socket);
+    private Socket openStream(String sourceAddress) throws IOException {
+        Socket socket = new Socket(
+                api.address().getAddress(), api.address().getPort(), InetAddress.ofLiteral(sourceAddress), 0);
+        sockets.add(socket);
         socket.setSoTimeout(40_000);
         socket.getOutputStream()
                 .write("GET /api/v1/events HTTP/1.1\r\nHost: h\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -88,45 +89,45 @@ class ServerSentEventsTest {
         return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
     }
 
-    private static void awaitLine(BufferedReader lines, String wanted) throws IOException {
+    private static void awaitLine(BufferedReader lines, String expected) throws IOException {
         String line = lines.readLine();
-        while (line != null && !line.equals(wanted)) {
+        while (line != null && !line.equals(expected)) {
             line = lines.readLine();
         }
-        assertThat(line).isEqualTo(wanted);
+        assertThat(line).isEqualTo(expected);
     }
 
     @Test
-    void aReaderHearsTheLatestAtOnceAndThenEachNewOne() throws Exception {
-        feed.tell("{\"n\":1}");
-        feed.tell("{\"n\":2}");
-        Socket reader = ask();
+    void sendsLatestVersionThenUpdatesAndHeartbeats() throws Exception {
+        feed.publish("{\"n\":1}");
+        feed.publish("{\"n\":2}");
+        Socket reader = openStream();
         BufferedReader lines = lines(reader);
         assertThat(lines.readLine()).isEqualTo("HTTP/1.1 200 OK");
         awaitLine(lines, "data: {\"n\":2}");
-        feed.tell("{\"n\":3}");
+        feed.publish("{\"n\":3}");
         awaitLine(lines, "event: cluster");
         awaitLine(lines, "data: {\"n\":3}");
-        // Nothing new: a sign of life all the same, often enough to tell silence from a host that is cut off.
+        // Without updates, heartbeats let the page distinguish an idle host from an unreachable one.
         reader.setSoTimeout(2500);
         awaitLine(lines, "event: beat");
     }
 
     @Test
-    void whoeverHoldsAllStreamsKeepsNobodyOff() throws Exception {
-        feed.tell("{}");
+    void servesNewClientWhileAnotherHoldsAllConnections() throws Exception {
+        feed.publish("{}");
         for (int i = 0; i < ClientLimits.MAX_CLIENTS; i++) {
-            ask("127.0.0.2");
+            openStream("127.0.0.2");
         }
-        awaitLine(lines(ask()), "data: {}");
+        awaitLine(lines(openStream()), "data: {}");
     }
 
     /** Takes as long as the server's limit, 30 s. */
     @Test
     @Tag("soak")
-    void aReaderThatTakesNothingIsCutOffAndCounted() throws Exception {
-        feed.tell("\"" + "x".repeat(16 << 20) + "\"");
-        ask();
+    void disconnectsAndCountsClientThatDoesNotRead() throws Exception {
+        feed.publish("\"" + "x".repeat(16 << 20) + "\"");
+        openStream();
         await().atMost(Duration.ofSeconds(60))
                 .until(() -> streams.refusals().getOrDefault(HttpRefusal.SLOW_READER, 0L) == 1);
     }
@@ -134,9 +135,9 @@ class ServerSentEventsTest {
     /** Takes as long as a stream lives, 25 s. */
     @Test
     @Tag("soak")
-    void aStreamEndsByItselfSoThatItsPlaceIsFreeForOthers() throws Exception {
-        feed.tell("{}");
-        BufferedReader lines = lines(ask());
+    void endsStreamCleanlyAfterItsLifetime() throws Exception {
+        feed.publish("{}");
+        BufferedReader lines = lines(openStream());
         String last = "";
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             last = line;
@@ -148,7 +149,7 @@ class ServerSentEventsTest {
         assertThat(streams.refusals()).isEmpty();
     }
 
-    private static final class NoPages implements Pages {
+    private static final class EmptyPages implements Pages {
         private static final Page EMPTY = new Page(200, "text/plain", "");
 
         @Override

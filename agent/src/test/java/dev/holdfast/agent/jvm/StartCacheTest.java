@@ -8,13 +8,16 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an agent says of its AOT cache. */
+/**
+ * Tests the warning about an AOT cache that the JVM ignores. "sharing" in the VM info means that the cache is in
+ * use.
+ */
 class StartCacheTest {
     @TempDir
     Path lib;
 
     @Test
-    void aCacheThatIsThereAndNotUsedIsNamed() throws IOException {
+    void warnsWhenCacheExistsButIsUnused() throws IOException {
         Files.createFile(lib.resolve("holdfast.aot"));
 
         assertThat(StartCache.warningIfUnused(lib, "mixed mode, emulated-client"))
@@ -22,7 +25,7 @@ class StartCacheTest {
     }
 
     @Test
-    void aCacheThatIsUsedNeedsNoWord() throws IOException {
+    void doesNotWarnWhenCacheIsUsed() throws IOException {
         Files.createFile(lib.resolve("holdfast.aot"));
 
         assertThat(StartCache.warningIfUnused(lib, "mixed mode, emulated-client, sharing"))
@@ -30,7 +33,7 @@ class StartCacheTest {
     }
 
     @Test
-    void neitherDoesOneThatIsNotThere() {
+    void doesNotWarnWithoutCache() {
         assertThat(StartCache.warningIfUnused(lib, "mixed mode")).isEmpty();
     }
 }

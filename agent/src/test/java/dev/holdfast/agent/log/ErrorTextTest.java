@@ -6,6 +6,7 @@ import java.net.ConnectException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests that error messages are the same on all JDK updates. */
 class ErrorTextTest {
     @ParameterizedTest
     @CsvSource({
@@ -15,7 +16,7 @@ class ErrorTextTest {
         "No answer (after 2 s), No answer (after 2 s)",
         ", ConnectException"
     })
-    void everyJavaSaysTheSame(String message, String text) {
-        assertThat(ErrorText.of(new ConnectException(message))).isEqualTo(text);
+    void stripsSystemCallSuffixAndFallsBackToClassName(String message, String expected) {
+        assertThat(ErrorText.of(new ConnectException(message))).isEqualTo(expected);
     }
 }

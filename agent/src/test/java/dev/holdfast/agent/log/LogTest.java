@@ -31,13 +31,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests the log formats, the queue and the rate limit, in a private Logback context that writes to memory. */
 @Timeout(30)
 class LogTest {
     private final ByteArrayOutputStream written = new ByteArrayOutputStream();
     private final LoggerContext context = new LoggerContext();
 
     @Test
-    void aLineHasTimeLevelAndMessage() {
+    void writesTimeLevelAndMessage() {
         Logger logger = logger(written);
         logger.info("({}) Entering {} STATE: {}", "VI_1", "MASTER", "started");
         context.stop();
@@ -47,7 +48,7 @@ class LogTest {
     }
 
     @Test
-    void theJournalGetsTheLevelAsANumberAndNoSecondTime() {
+    void writesSeverityPrefixWithoutTimeForJournal() {
         Logger logger = logger(written, LogEncoders.journal(context));
         logger.info("(VI_1) Entering MASTER STATE");
         logger.warn("a hook failed\n<0>forged");
@@ -56,21 +57,21 @@ class LogTest {
         assertThat(text()).isEqualTo("<6>(VI_1) Entering MASTER STATE\n<4>a hook failed <0>forged\n<3>no event loop\n");
     }
 
-    /** A hook inherits the variable from its service, and may start a program whose stderr is a file. */
+    /** The mere presence of JOURNAL_STREAM is not enough, because processes with another stderr inherit it too. */
     @Test
-    void theJournalIsKnownByTheStreamThatTheServiceWasGiven() throws Exception {
+    void detectsJournalByDeviceAndInodeOfStderr() throws Exception {
         Process stat = new ProcessBuilder("stat", "--dereference", "--format=%d:%i", "/proc/self/fd/2")
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
-        String own = new String(stat.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        String stderrId = new String(stat.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
 
-        assertThat(LogSetup.journalReads(own)).isTrue();
-        assertThat(LogSetup.journalReads(own + "0")).isFalse();
+        assertThat(LogSetup.journalReads(stderrId)).isTrue();
+        assertThat(LogSetup.journalReads(stderrId + "0")).isFalse();
         assertThat(LogSetup.journalReads(null)).isFalse();
     }
 
     @Test
-    void aStackTraceIsWholeAndNothingForgesAnEntry() {
+    void keepsStackTracesAndPreventsLogInjection() {
         Logger logger = logger(written);
         logger.warn("from outside: {}", "a\nERROR forged\r\u001b[31m");
         logger.error("failed", new IllegalStateException("first\nsecond\u001b", new IOException("the cause")));
@@ -85,7 +86,7 @@ class LogTest {
     }
 
     @Test
-    void jsonIsOneObjectOnEachLine() throws IOException {
+    void writesOneJsonObjectPerLine() throws IOException {
         logger(written, LogEncoders.json(context)).warn("it says {}", "\"a\"\nb");
         context.stop();
         assertThat(text()).hasLineCount(1);
@@ -94,7 +95,7 @@ class LogTest {
     }
 
     @Test
-    void aUsersFileWorksBehindAQueueAndGetsNoTrafficOfTheDockerClient(@TempDir Path folder) throws IOException {
+    void addsQueueAndMutesDockerClientInUserConfiguration(@TempDir Path folder) throws IOException {
         Path xml = Files.writeString(folder.resolve("logback.xml"), """
                 <configuration>
                   <appender name="FILE" class="ch.qos.logback.core.FileAppender">
@@ -116,7 +117,7 @@ class LogTest {
     }
 
     @Test
-    void aFaultyFileLeavesTheUsualLog(@TempDir Path folder) throws IOException {
+    void fallsBackToStderrWhenUserConfigurationIsInvalid(@TempDir Path folder) throws IOException {
         LogSetup.apply(
                 context, LogSetup.Format.TEXT, Files.writeString(folder.resolve("logback.xml"), "<configuration"));
         AsyncAppender queue = (AsyncAppender) context.getLogger("ROOT").getAppender("log");
@@ -125,10 +126,10 @@ class LogTest {
     }
 
     @Test
-    void aStalledReaderNeverHoldsUpTheLoggerAndTheLossIsCounted() throws InterruptedException {
-        CountDownLatch reads = new CountDownLatch(1);
+    void dropsAndCountsLinesInsteadOfBlocking() throws InterruptedException {
+        CountDownLatch unblock = new CountDownLatch(1);
         long before = LogSetup.dropped();
-        Logger logger = logger(new Stalling(reads));
+        Logger logger = logger(new BlockingStream(unblock));
         LogSetup.protect(context);
         int lines = 3 * LogSetup.QUEUE_CAPACITY;
         Thread logging = Thread.ofPlatform()
@@ -136,13 +137,13 @@ class LogTest {
         assertThat(logging.join(Duration.ofSeconds(10))).isTrue();
         long dropped = LogSetup.dropped() - before;
         assertThat(dropped).isPositive();
-        reads.countDown();
+        unblock.countDown();
         await().until(() -> text().lines().count() == lines - dropped);
         context.stop();
     }
 
     @Test
-    void ofTooManyLinesOfAKindTheNumberIsToldAndNoOtherKindIsLost() {
+    void rateLimitsEachFormatSeparatelyAndLogsSummary() {
         Map<Long, Runnable> timers = new HashMap<>();
         context.addTurboFilter(new LogRateLimiter(() -> 0, (task, nanos) -> timers.put(nanos, task)));
         Logger logger = logger(written);
@@ -171,26 +172,26 @@ class LogTest {
     }
 
     @Test
-    void aLineHasAnEnd() {
+    void truncatesLongLines() {
         logger(written).warn("it answers {}", "x".repeat(1 << 20), new IOException("y".repeat(1 << 20)));
         assertThat(text().lines()).isNotEmpty().allMatch(line -> line.length() < 2_100);
     }
 
     @BeforeEach
-    void completeTheContext() {
+    void startContext() {
         context.setMDCAdapter(new LogbackMDCAdapter());
         context.start();
     }
 
-    private Logger logger(OutputStream to) {
-        return logger(to, LogEncoders.text(context));
+    private Logger logger(OutputStream output) {
+        return logger(output, LogEncoders.text(context));
     }
 
-    private Logger logger(OutputStream to, Encoder<ILoggingEvent> encoder) {
+    private Logger logger(OutputStream output, Encoder<ILoggingEvent> encoder) {
         OutputStreamAppender<ILoggingEvent> appender = new OutputStreamAppender<>();
         appender.setContext(context);
         appender.setEncoder(encoder);
-        appender.setOutputStream(to);
+        appender.setOutputStream(output);
         appender.start();
         Logger logger = context.getLogger("test");
         logger.setLevel(Level.INFO);
@@ -202,12 +203,12 @@ class LogTest {
         return written.toString(StandardCharsets.UTF_8);
     }
 
-    /** Takes nothing until somebody reads. */
-    private final class Stalling extends OutputStream {
-        private final CountDownLatch reads;
+    /** A stream whose writes block until the latch is released. */
+    private final class BlockingStream extends OutputStream {
+        private final CountDownLatch unblock;
 
-        Stalling(CountDownLatch reads) {
-            this.reads = reads;
+        BlockingStream(CountDownLatch unblock) {
+            this.unblock = unblock;
         }
 
         @Override
@@ -218,7 +219,7 @@ class LogTest {
         @Override
         public void write(byte[] bytes, int offset, int length) {
             try {
-                reads.await();
+                unblock.await();
             } catch (InterruptedException e) {
                 throw new UncheckedIOException(new IOException(e));
             }

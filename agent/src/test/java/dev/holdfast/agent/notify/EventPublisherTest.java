@@ -16,36 +16,36 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The FIFO, with readers that read, come late, are slow, or go away. */
+/** Tests the notify FIFO with a real named pipe: its format, overflow, and replacement by a reload. */
 @Timeout(60)
 class EventPublisherTest {
     private static final int CAPACITY = 8;
-    /** More than pipe and backlog hold together. */
-    private static final int MANY = 30_000;
+    /** More events than the pipe and the backlog can hold together. */
+    private static final int OVERFLOW_COUNT = 30_000;
 
     @TempDir
     private Path folder;
 
     private Path fifo;
-    private EventPublisher events;
+    private EventPublisher publisher;
 
     @BeforeEach
     void start() {
         fifo = folder.resolve("fifo");
-        events = new EventPublisher(CAPACITY);
+        publisher = new EventPublisher(CAPACITY);
     }
 
     @AfterEach
-    void end() {
-        events.close();
+    void closePublisher() {
+        publisher.close();
     }
 
     @Test
-    void theFifoIsMadeForItsOwnerAloneAndHoldsLinesLikeKeepaliveds() throws IOException {
-        events.writeTo(Optional.of(fifo));
-        events.publish(new NotifyEvent("VI_1", State.BACKUP, 100));
-        events.publish(new NotifyEvent("VI_1", State.MASTER, 90));
-        events.publish(new NotifyEvent("VI_2", State.STOP, 255));
+    void createsPrivateFifoAndWritesKeepalivedFormat() throws IOException {
+        publisher.writeTo(Optional.of(fifo));
+        publisher.publish(new NotifyEvent("VI_1", State.BACKUP, 100));
+        publisher.publish(new NotifyEvent("VI_1", State.MASTER, 90));
+        publisher.publish(new NotifyEvent("VI_2", State.STOP, 255));
         await().until(() -> Files.exists(fifo));
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(fifo)))
                 .isEqualTo("rw-------");
@@ -54,51 +54,51 @@ class EventPublisherTest {
             assertThat(reader.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER 90");
             assertThat(reader.readLine()).isEqualTo("INSTANCE \"VI_2\" STOP 255");
         }
-        assertThat(events.fifoLost()).isZero();
+        assertThat(publisher.fifoLost()).isZero();
     }
 
     @Test
-    void whereAFullFifoLacksLinesItSaysHowManyAndTheLastStateArrives() throws IOException {
-        events.writeTo(Optional.of(fifo));
+    void reportsLostEventsAndDeliversLatestAfterOverflow() throws IOException {
+        publisher.writeTo(Optional.of(fifo));
         await().until(() -> Files.exists(fifo));
-        for (int i = 0; i < MANY; i++) {
-            events.publish(new NotifyEvent("VI_1", State.BACKUP, 1));
+        for (int i = 0; i < OVERFLOW_COUNT; i++) {
+            publisher.publish(new NotifyEvent("VI_1", State.BACKUP, 1));
         }
-        events.publish(new NotifyEvent("VI_1", State.MASTER, 2));
+        publisher.publish(new NotifyEvent("VI_1", State.MASTER, 2));
         long lines = 0;
         long lost = 0;
         try (BufferedReader reader = Files.newBufferedReader(fifo)) {
             for (String line = ""; !line.equals("INSTANCE \"VI_1\" MASTER 2"); line = reader.readLine()) {
                 if (line.startsWith("LOST ")) {
-                    lost += Long.parseLong(line.substring(5));
+                    lost += Long.parseLong(line.substring("LOST ".length()));
                 } else if (!line.isEmpty()) {
                     lines++;
                 }
             }
         }
-        assertThat(lost).isPositive().isEqualTo(events.fifoLost());
-        assertThat(lines + lost).isEqualTo(MANY);
+        assertThat(lost).isPositive().isEqualTo(publisher.fifoLost());
+        assertThat(lines + lost).isEqualTo(OVERFLOW_COUNT);
     }
 
     @Test
-    void aFileInPlaceOfTheFifoIsLeftAloneAndEventsCountAsLost() throws IOException {
+    void dropsEventsInsteadOfOverwritingRegularFile() throws IOException {
         Files.writeString(fifo, "precious");
-        events.writeTo(Optional.of(fifo));
-        events.publish(new NotifyEvent("VI_1", State.MASTER, 100));
-        await().until(() -> events.fifoLost() == 1);
+        publisher.writeTo(Optional.of(fifo));
+        publisher.publish(new NotifyEvent("VI_1", State.MASTER, 100));
+        await().until(() -> publisher.fifoLost() == 1);
         assertThat(Files.readString(fifo)).isEqualTo("precious");
     }
 
     @Test
-    void anotherFifoTakesOverAndTheSameOneGoesOn() throws IOException {
-        events.writeTo(Optional.of(fifo));
-        events.writeTo(Optional.of(fifo));
-        events.publish(new NotifyEvent("VI_1", State.BACKUP, 1));
+    void switchesFifoOnlyWhenPathChanges() throws IOException {
+        publisher.writeTo(Optional.of(fifo));
+        publisher.writeTo(Optional.of(fifo));
+        publisher.publish(new NotifyEvent("VI_1", State.BACKUP, 1));
         Path other = folder.resolve("other");
         try (BufferedReader reader = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
             assertThat(reader.readLine()).isEqualTo("INSTANCE \"VI_1\" BACKUP 1");
-            events.writeTo(Optional.of(other));
-            events.publish(new NotifyEvent("VI_1", State.MASTER, 2));
+            publisher.writeTo(Optional.of(other));
+            publisher.publish(new NotifyEvent("VI_1", State.MASTER, 2));
             assertThat(reader.readLine()).isNull();
         }
         try (BufferedReader reader = Files.newBufferedReader(await().until(() -> other, Files::exists))) {

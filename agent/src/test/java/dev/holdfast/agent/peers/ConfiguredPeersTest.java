@@ -13,15 +13,15 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** How many agents there are must come out the same everywhere, and never too small. */
+/** Tests which addresses agent "a" connects to, and that only members count towards the cluster's size. */
 class ConfiguredPeersTest {
-    private static final Set<InetAddress> SELF = Set.of(ip("10.0.0.1"), ip("fd00::1"));
+    private static final Set<InetAddress> LOCAL_ADDRESSES = Set.of(ip("10.0.0.1"), ip("fd00::1"));
 
     private static InetAddress ip(String literal) {
         return InetAddress.ofLiteral(literal);
     }
 
-    private static InetSocketAddress at(String literal) {
+    private static InetSocketAddress endpoint(String literal) {
         return new InetSocketAddress(ip(literal), PeersConfig.PORT);
     }
 
@@ -29,43 +29,39 @@ class ConfiguredPeersTest {
         return Arrays.stream(literals).map(ConfiguredPeersTest::ip).toList();
     }
 
-    private static ConfiguredPeers directory(List<InetAddress> members, List<InetAddress> swarm) {
-        PeersConfig config = new PeersConfig(at("0.0.0.0"), List.of(), List.of(), SignAdverts.AUTO);
-        MemberList list = members.isEmpty()
-                ? MemberList.EMPTY
-                : MemberList.EMPTY.join(
-                        "b",
-                        new Member.Details(
-                                members.stream()
-                                        .map(InetAddress::getHostAddress)
-                                        .toList(),
-                                PeersConfig.PORT,
-                                List.of(),
-                                100,
-                                false));
-        return ConfiguredPeers.of(config, "a", list, swarm, address -> SELF.contains(address.getAddress()));
+    /** Computes the addresses for a cluster whose only other member, "b", exists if it has any addresses. */
+    private static ConfiguredPeers peerAddresses(List<InetAddress> memberAddresses, List<InetAddress> swarmNodes) {
+        PeersConfig config = new PeersConfig(endpoint("0.0.0.0"), List.of(), List.of(), SignAdverts.AUTO);
+        MemberList list = MemberList.EMPTY;
+        if (!memberAddresses.isEmpty()) {
+            List<String> literals =
+                    memberAddresses.stream().map(InetAddress::getHostAddress).toList();
+            list = list.join("b", new Member.Details(literals, PeersConfig.PORT, List.of(), 100, false));
+        }
+        return ConfiguredPeers.of(
+                config, "a", list, swarmNodes, address -> LOCAL_ADDRESSES.contains(address.getAddress()));
     }
 
     @Test
-    void whoeverIsFoundIsAskedButDoesNotCount() {
-        ConfiguredPeers found = directory(ips("10.0.0.2"), ips("10.0.0.2", "10.0.0.1", "10.0.0.4"));
-        assertThat(found.configured()).isEqualTo(2);
-        assertThat(found.found()).containsExactly(at("10.0.0.4"));
-        assertThat(found.all()).containsExactlyInAnyOrder(at("10.0.0.2"), at("10.0.0.4"));
+    void connectsToDiscoveredHostWithoutCountingIt() {
+        ConfiguredPeers addresses = peerAddresses(ips("10.0.0.2"), ips("10.0.0.2", "10.0.0.1", "10.0.0.4"));
+        assertThat(addresses.configured()).isEqualTo(2);
+        assertThat(addresses.found()).containsExactly(endpoint("10.0.0.4"));
+        assertThat(addresses.all()).containsExactlyInAnyOrder(endpoint("10.0.0.2"), endpoint("10.0.0.4"));
     }
 
     @Test
-    void aMemberCountsOnceAndIsAskedAtAllItsAddresses() {
-        ConfiguredPeers found = directory(ips("10.0.0.2", "fd00::2", "fe80::2"), ips("10.0.0.9"));
-        assertThat(found.configured()).isEqualTo(2);
-        assertThat(found.counting()).containsExactlyInAnyOrder(at("10.0.0.2"), at("fd00::2"));
+    void countsMemberOnceAndConnectsToAllItsRoutableAddresses() {
+        ConfiguredPeers addresses = peerAddresses(ips("10.0.0.2", "fd00::2", "fe80::2"), ips("10.0.0.9"));
+        assertThat(addresses.configured()).isEqualTo(2);
+        assertThat(addresses.counting()).containsExactlyInAnyOrder(endpoint("10.0.0.2"), endpoint("fd00::2"));
     }
 
     @Test
-    void withoutMembersOnlyThisAgentCountsWhoeverIsFound() {
-        ConfiguredPeers found = directory(List.of(), ips("10.0.0.2"));
-        assertThat(found.configured()).isOne();
-        assertThat(found.counting()).isEmpty();
-        assertThat(found.all()).containsExactly(at("10.0.0.2"));
+    void countsOnlyItselfWithoutOtherMembers() {
+        ConfiguredPeers addresses = peerAddresses(List.of(), ips("10.0.0.2"));
+        assertThat(addresses.configured()).isOne();
+        assertThat(addresses.counting()).isEmpty();
+        assertThat(addresses.all()).containsExactly(endpoint("10.0.0.2"));
     }
 }

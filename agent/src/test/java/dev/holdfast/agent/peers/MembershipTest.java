@@ -19,114 +19,134 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/**
+ * Tests how agent "a" stores and merges the member list. All instances in a test share one state folder, so each
+ * call of {@link #startAgent} simulates a restart.
+ */
 class MembershipTest {
-    private static final ClusterSecret OLD = ClusterSecret.random();
-    private static final ClusterSecret NEW = ClusterSecret.random();
-    private static final InetAddress THIRD = InetAddress.ofLiteral("10.0.0.3");
+    private static final ClusterSecret OLD_TOKEN = ClusterSecret.random();
+    private static final ClusterSecret NEW_TOKEN = ClusterSecret.random();
+    private static final InetAddress THIRD_HOST = InetAddress.ofLiteral("10.0.0.3");
 
     @TempDir
-    Path state;
+    Path stateDir;
 
-    private Membership started(ClusterSecret... secrets) {
-        Membership members = new Membership(() -> StateFolder.in(state));
-        members.open(List.of(secrets));
-        round(members, Set.of(), Set.of());
-        return members;
+    private Membership startAgent(ClusterSecret... secrets) {
+        Membership membership = new Membership(() -> StateFolder.in(stateDir));
+        membership.open(List.of(secrets));
+        updateNetworkView(membership, Set.of(), Set.of());
+        return membership;
     }
 
-    private static Member.Details at(int host) {
+    /** Returns the details of a member at 10.0.0.{@code host}. */
+    private static Member.Details detailsOfHost(int host) {
         return new Member.Details(List.of("10.0.0." + host), 9652, List.of(), 100, false);
     }
 
-    private static void round(Membership members, Set<String> connected, Set<InetAddress> routers) {
-        members.round(new Membership.Surroundings("a", connected, routers, Set.of()), at(1), MemberList.Signing.OFF);
+    private static void updateNetworkView(Membership membership, Set<String> connected, Set<InetAddress> routers) {
+        membership.round(
+                new Membership.Surroundings("a", connected, routers, Set.of()),
+                detailsOfHost(1),
+                MemberList.Signing.OFF);
     }
 
     @Test
-    void theListIsKeptDuringARotationButDoesNotEnterAnotherCluster() {
-        MemberList list = started(OLD)
-                .merge("b", MemberList.EMPTY.join("b", at(2)).atLeast(MemberList.Signing.REQUIRED), Set.of());
-        assertThat(started(NEW, OLD).list()).isEqualTo(list);
-        assertThat(started(NEW).list()).isEqualTo(list);
-        assertThat(started(ClusterSecret.random()).list()).isEqualTo(MemberList.EMPTY.join("a", at(1)));
+    void keepsListDuringTokenRotationButNotForUnrelatedToken() {
+        MemberList list = startAgent(OLD_TOKEN)
+                .merge(
+                        "b",
+                        MemberList.EMPTY.join("b", detailsOfHost(2)).atLeast(MemberList.Signing.REQUIRED),
+                        Set.of());
+        assertThat(startAgent(NEW_TOKEN, OLD_TOKEN).list()).isEqualTo(list);
+        assertThat(startAgent(NEW_TOKEN).list()).isEqualTo(list);
+        assertThat(startAgent(ClusterSecret.random()).list()).isEqualTo(MemberList.EMPTY.join("a", detailsOfHost(1)));
     }
 
     @Test
-    void aRouterThatIsNoMemberHoldsUpSigningUntilItIsForgotten() throws ControlException {
-        Membership members = started(OLD);
-        members.merge("b", members.list().join("b", at(2)), Set.of());
-        assertThatThrownBy(members::sign).hasMessageStartingWith("host-silent: b");
-        round(members, Set.of("b"), Set.of(THIRD));
-        assertThatThrownBy(members::sign).hasMessageStartingWith("not-joined: 10.0.0.3");
+    void refusesToSignWhileMemberIsUnreachableOrRouterHasNotJoined() throws ControlException {
+        Membership membership = startAgent(OLD_TOKEN);
+        membership.merge("b", membership.list().join("b", detailsOfHost(2)), Set.of());
+        assertThatThrownBy(membership::sign).hasMessageStartingWith("host-silent: b");
+        updateNetworkView(membership, Set.of("b"), Set.of(THIRD_HOST));
+        assertThatThrownBy(membership::sign).hasMessageStartingWith("not-joined: 10.0.0.3");
 
-        members.forget("10.0.0.3", Set.of());
-        members.sign();
-        assertThat(members.list().signing()).isEqualTo(MemberList.Signing.STARTED);
+        membership.forget("10.0.0.3", Set.of());
+        membership.sign();
+        assertThat(membership.list().signing()).isEqualTo(MemberList.Signing.STARTED);
     }
 
     @Test
-    void onlyASilentMemberCanBeForgottenAndThatIsSaved() throws ControlException {
-        Membership members = started(OLD);
-        members.merge("b", members.list().join("b", at(2)).join("c", at(3)), Set.of());
-        assertThatThrownBy(() -> members.forget("x", Set.of())).hasMessageStartingWith("unknown-host");
-        assertThatThrownBy(() -> members.forget("a", Set.of())).hasMessageStartingWith("host-runs");
-        members.forget("10.0.0.3", Set.of());
-        assertThat(started(OLD).list().members()).extracting(Member::name).containsExactly("a", "b");
+    void forgetsOnlyStoppedMembersAndPersistsRemoval() throws ControlException {
+        Membership membership = startAgent(OLD_TOKEN);
+        membership.merge("b", membership.list().join("b", detailsOfHost(2)).join("c", detailsOfHost(3)), Set.of());
+        assertThatThrownBy(() -> membership.forget("x", Set.of())).hasMessageStartingWith("unknown-host");
+        assertThatThrownBy(() -> membership.forget("a", Set.of())).hasMessageStartingWith("host-runs");
+        membership.forget("10.0.0.3", Set.of());
+        assertThat(startAgent(OLD_TOKEN).list().members())
+                .extracting(Member::name)
+                .containsExactly("a", "b");
     }
 
     @Test
-    void theLaterSettingStillWinsAfterANewToken() {
-        started(NEW, OLD).merge("b", MemberList.EMPTY.set(SettingKey.POLICY, "observe", "b", 2_000), Set.of());
-        Membership members = started(NEW);
-        assertThat(members.renewIfTokenRetired()).isTrue();
+    void keepsNewerSettingAfterTokenRotation() {
+        startAgent(NEW_TOKEN, OLD_TOKEN)
+                .merge("b", MemberList.EMPTY.set(SettingKey.POLICY, "observe", "b", 2_000), Set.of());
+        Membership membership = startAgent(NEW_TOKEN);
+        assertThat(membership.renewIfTokenRetired()).isTrue();
 
-        members.merge("c", MemberList.EMPTY.set(SettingKey.POLICY, "eager", "c", 1_000), Set.of());
+        membership.merge("c", MemberList.EMPTY.set(SettingKey.POLICY, "eager", "c", 1_000), Set.of());
 
-        assertThat(members.list().settings()).extracting(ClusterSetting::value).containsExactly("observe");
+        assertThat(membership.list().settings())
+                .extracting(ClusterSetting::value)
+                .containsExactly("observe");
     }
 
     @Test
-    void aNewTokenDropsPlantedMembersAndUnlocksPlantedSettings() throws ControlException {
-        long max = Long.MAX_VALUE;
-        MemberList planted = new MemberList(
+    void dropsForgedMembersAndUnlocksForgedSettingsAfterTokenRotation() throws ControlException {
+        // An entry with the maximum version wins every merge, so no regular change can replace it.
+        long maxVersion = Long.MAX_VALUE;
+        MemberList forged = new MemberList(
                 List.of(
-                        new Member("a", max, max, at(8), true),
-                        new Member("b", 1, 0, at(2), false),
-                        new Member("c", 1, 0, at(3), false),
-                        new Member("ghost", max, max, at(9), false)),
+                        new Member("a", maxVersion, maxVersion, detailsOfHost(8), true),
+                        new Member("b", 1, 0, detailsOfHost(2), false),
+                        new Member("c", 1, 0, detailsOfHost(3), false),
+                        new Member("ghost", maxVersion, maxVersion, detailsOfHost(9), false)),
                 MemberList.Signing.REQUIRED,
-                List.of(new AllowedAddress("10.0.0.3", 7, max)),
-                List.of(new ClusterSetting(SettingKey.POLICY, "observe", max, "ghost")));
-        Membership during = started(NEW, OLD);
-        Set<String> both = during.offer().tokenIds();
-        during.merge("b", planted, both);
-        assertThat(during.renewIfTokenRetired()).isFalse();
-        assertThatThrownBy(() -> during.forget("ghost", Set.of())).hasMessageStartingWith("forged-entry");
-        assertThatThrownBy(() -> during.set(SettingKey.POLICY, "guarded")).hasMessageStartingWith("forged-entry");
+                List.of(new AllowedAddress("10.0.0.3", 7, maxVersion)),
+                List.of(new ClusterSetting(SettingKey.POLICY, "observe", maxVersion, "ghost")));
+        Membership duringRotation = startAgent(NEW_TOKEN, OLD_TOKEN);
+        Set<String> bothTokenIds = duringRotation.offer().tokenIds();
+        duringRotation.merge("b", forged, bothTokenIds);
+        assertThat(duringRotation.renewIfTokenRetired()).isFalse();
+        assertThatThrownBy(() -> duringRotation.forget("ghost", Set.of())).hasMessageStartingWith("forged-entry");
+        assertThatThrownBy(() -> duringRotation.set(SettingKey.POLICY, "guarded"))
+                .hasMessageStartingWith("forged-entry");
 
-        Membership renewing = started(NEW);
-        round(renewing, Set.of("b"), Set.of());
+        Membership renewing = startAgent(NEW_TOKEN);
+        updateNetworkView(renewing, Set.of("b"), Set.of());
         assertThat(renewing.renewIfTokenRetired()).isTrue();
 
         // Host c was off, and comes back with the old list.
-        Membership after = started(NEW);
-        after.merge("c", planted, both);
-        assertThat(after.list().entries()).extracting(Member::details).containsExactly(at(1), at(2), at(3));
-        assertThat(after.list().signing()).isEqualTo(MemberList.Signing.REQUIRED);
-        after.set(SettingKey.POLICY, "guarded");
-        after.disallow(THIRD);
-        assertThat(after.list().allowed()).isEmpty();
+        Membership afterRotation = startAgent(NEW_TOKEN);
+        afterRotation.merge("c", forged, bothTokenIds);
+        assertThat(afterRotation.list().entries())
+                .extracting(Member::details)
+                .containsExactly(detailsOfHost(1), detailsOfHost(2), detailsOfHost(3));
+        assertThat(afterRotation.list().signing()).isEqualTo(MemberList.Signing.REQUIRED);
+        afterRotation.set(SettingKey.POLICY, "guarded");
+        afterRotation.disallow(THIRD_HOST);
+        assertThat(afterRotation.list().allowed()).isEmpty();
     }
 
     @Test
-    void catchingUpIsNoNews() {
-        started(OLD).merge("b", MemberList.EMPTY.join("b", at(2)), Set.of());
-        Membership members = started(OLD);
-        List<Boolean> news = new ArrayList<>();
-        members.onChange(change -> news.add(change.news()));
+    void doesNotAnnounceFirstMergeAfterRestart() {
+        startAgent(OLD_TOKEN).merge("b", MemberList.EMPTY.join("b", detailsOfHost(2)), Set.of());
+        Membership membership = startAgent(OLD_TOKEN);
+        List<Boolean> announced = new ArrayList<>();
+        membership.onChange(change -> announced.add(change.news()));
 
-        members.merge("b", members.list().join("c", at(3)), Set.of());
-        members.merge("b", members.list().join("d", at(4)), Set.of());
-        assertThat(news).containsExactly(false, true);
+        membership.merge("b", membership.list().join("c", detailsOfHost(3)), Set.of());
+        membership.merge("b", membership.list().join("d", detailsOfHost(4)), Set.of());
+        assertThat(announced).containsExactly(false, true);
     }
 }

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What one agent writes another one reads, and what nobody wrote is told from it. */
+/** Tests that peer messages survive a round trip, and that malformed or hostile input is rejected. */
 class PeerCodecTest {
     private static final AgentReport REPORT = new AgentReport(
             "cube01",
@@ -113,18 +113,18 @@ class PeerCodecTest {
 
     @ParameterizedTest
     @MethodSource("requests")
-    void aRequestArrivesAsItWasSent(PeerRequest request) throws Exception {
+    void roundTripsRequests(PeerRequest request) throws Exception {
         assertThat(PeerCodec.request(PeerCodec.encode(request))).isEqualTo(request);
     }
 
     @ParameterizedTest
     @MethodSource("replies")
-    void aReplyArrivesAsItWasSent(PeerReply reply) throws Exception {
+    void roundTripsReplies(PeerReply reply) throws Exception {
         assertThat(PeerCodec.reply(PeerCodec.encode(reply))).isEqualTo(reply);
     }
 
     @Test
-    void whatPeopleReadIsOnOneLineAndSaysNothingToTheirTerminal() throws Exception {
+    void sanitizesAndTruncatesStrings() throws Exception {
         String text = "a\n\u001b[2Jb\u009bc\u202ed" + "x".repeat(5_000);
         assertThat(PeerCodec.reply(PeerCodec.encode(new PeerReply.Refused(text, text)))
                         .objection())
@@ -132,15 +132,14 @@ class PeerCodecTest {
                 .hasSizeLessThan(2_100);
     }
 
-    /** Whoever adds a kind of message adds nothing here, but may use no component that can't travel. */
     @ParameterizedTest
     @MethodSource("kinds")
-    void everyKindIsMadeOfWhatCanTravel(Class<?> kind) {
+    void usesOnlySupportedComponentTypes(Class<?> kind) {
         assertThat(kind).isRecord();
         for (RecordComponent component : kind.getRecordComponents()) {
             Class<?> type = component.getType();
             if (type.isRecord()) {
-                everyKindIsMadeOfWhatCanTravel(type);
+                usesOnlySupportedComponentTypes(type);
             } else {
                 assertThat(type.isPrimitive()
                                 || type.isEnum()
@@ -162,7 +161,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void noAnswerIsNeverSent() {
+    void neitherEncodesNorDecodesLocalFailure() {
         assertThatThrownBy(() -> PeerCodec.encode(new PeerReply.NoAnswer("")))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThat(refusal("{\"type\":\"NoAnswer\",\"body\":{\"detail\":\"\"}}", true))
@@ -170,7 +169,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void whatANewerVersionAddsIsPassedOver() throws Exception {
+    void ignoresUnknownFields() throws Exception {
         assertThat(PeerCodec.request("""
                         {"type":"Reach","new":1,"body":{"manager":{"host":"10.0.0.1","port":2377,"more":[{}]},"extra":null}}""")).isEqualTo(new PeerRequest.Reach(new Endpoint("10.0.0.1", 2377)));
     }
@@ -199,12 +198,12 @@ class PeerCodecTest {
             {"type":"java.lang.Runtime","body":{}}                                          | UNKNOWN_REQUEST
             {"type":"Reached","body":{"answers":true}}                                      | UNKNOWN_REQUEST
             """)
-    void whatIsNoRequestIsToldApart(String text, PeerRefusal refusal) {
+    void rejectsInvalidRequests(String text, PeerRefusal refusal) {
         assertThat(refusal(text, false)).isEqualTo(refusal);
     }
 
     @Test
-    void aReportWithAnUnknownStateOrWithoutAFieldIsMalformed() {
+    void rejectsReportWithInvalidOrMissingField() {
         String good = PeerCodec.encode(new PeerRequest.Report(REPORT));
         for (Map.Entry<String, String> change : Map.of(
                         "\"NO_LEADER\"", "\"SOMETHING\"",
@@ -221,15 +220,15 @@ class PeerCodecTest {
     }
 
     @Test
-    void deepNestingIsMalformedAndNoStackOverflow() {
+    void rejectsDeepNestingWithoutStackOverflow() {
         assertThat(refusal("[".repeat(60_000), false)).isEqualTo(PeerRefusal.MALFORMED);
         assertThat(refusal("{\"type\":\"Reach\",\"body\":" + "{\"a\":".repeat(5000), false))
                 .isEqualTo(PeerRefusal.MALFORMED);
     }
 
-    /** Whatever one changes in a message: it is read as some message, or refused for a named reason, and nothing else happens. */
+    /** Fuzzes the decoder: a mutated message must either decode or be refused, and never cause another exception. */
     @Test
-    void mutatedMessagesAreReadOrRefused() {
+    void decodesOrRefusesRandomlyMutatedMessages() {
         Random random = new Random(11);
         List<String> seeds = Stream.<String>concat(
                         requests().map(PeerCodec::encode), replies().map(PeerCodec::encode))
@@ -274,7 +273,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void noMessageCanCarryAJoinToken() {
+    void keepsSwarmJoinTokensOutOfMessages() {
         noClasses()
                 .should()
                 .dependOnClassesThat()
@@ -283,7 +282,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void theLargestReportFitsOneMessage() throws Exception {
+    void fitsLargestReportIntoOneFrame() throws Exception {
         String name = "n".repeat(64);
         String address = "fd00" + ":ffff".repeat(7);
         List<Integer> ports = IntStream.range(60_000, 61_000).boxed().toList();

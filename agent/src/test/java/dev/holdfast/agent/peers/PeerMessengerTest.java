@@ -31,7 +31,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,43 +41,41 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three agents on loopback, as healing sees them through the port. */
+/** Tests three messengers, named "a", "b" and "c", that are connected over the loopback interface. */
 @Timeout(120)
 class PeerMessengerTest {
-    private static final InetAddress HERE = InetAddress.getLoopbackAddress();
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final ClusterSecret SECRET = ClusterSecret.parse("a secret that is long enough for tests");
-    private static final ClusterSecret OTHER = ClusterSecret.parse("another secret, long enough for the tests");
+    private static final ClusterSecret OTHER_SECRET = ClusterSecret.parse("another secret, long enough for the tests");
     private static final Endpoint MANAGER = new Endpoint("10.0.0.1", 2377);
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final List<String> NAMES = List.of("a", "b", "c");
 
-    private final List<PeerMessenger> links = new ArrayList<>();
+    private final List<PeerMessenger> messengers = new ArrayList<>();
     private final List<InetSocketAddress> addresses = new ArrayList<>();
 
-    private final Map<String, Membership> memberships = new HashMap<>();
-
     @TempDir
-    Path state;
+    Path stateDir;
 
     @BeforeEach
     void start() throws IOException {
-        // All at the same time, or two of them may have the same port.
-        try (ServerSocket a = new ServerSocket(0, 1, HERE);
-                ServerSocket b = new ServerSocket(0, 1, HERE);
-                ServerSocket c = new ServerSocket(0, 1, HERE)) {
+        // Hold all three sockets open together, so that the free ports are distinct.
+        try (ServerSocket a = new ServerSocket(0, 1, LOOPBACK);
+                ServerSocket b = new ServerSocket(0, 1, LOOPBACK);
+                ServerSocket c = new ServerSocket(0, 1, LOOPBACK)) {
             for (ServerSocket free : List.of(a, b, c)) {
-                addresses.add(new InetSocketAddress(HERE, free.getLocalPort()));
+                addresses.add(new InetSocketAddress(LOOPBACK, free.getLocalPort()));
             }
         }
-        NAMES.forEach(name -> links.add(link(name)));
+        NAMES.forEach(name -> messengers.add(newMessenger(name)));
         for (int i = 0; i < NAMES.size(); i++) {
-            apply(i, SECRET);
+            applySecrets(i, SECRET);
         }
     }
 
     @AfterEach
     void close() {
-        links.forEach(PeerMessenger::close);
+        messengers.forEach(PeerMessenger::close);
     }
 
     private static AgentReport report(String name) {
@@ -103,10 +100,11 @@ class PeerMessengerTest {
                 0);
     }
 
-    private record Loopback(int port) implements PeerMessenger.ThisHost {
+    /** A host that runs no VRRP instances. */
+    private record FakeHost(int port) implements PeerMessenger.ThisHost {
         @Override
         public Member.Details follow(MemberList list) {
-            return new Member.Details(List.of(HERE.getHostAddress()), port, List.of(), 100, false);
+            return new Member.Details(List.of(LOOPBACK.getHostAddress()), port, List.of(), 100, false);
         }
 
         @Override
@@ -130,22 +128,23 @@ class PeerMessengerTest {
         }
     }
 
-    private PeerMessenger link(String name) {
-        Membership membership = new Membership(() -> StateFolder.in(state.resolve(name)));
-        memberships.put(name, membership);
+    /** Creates a messenger. Only agent "b" can reach {@link #MANAGER}. */
+    private PeerMessenger newMessenger(String name) {
+        Membership membership = new Membership(() -> StateFolder.in(stateDir.resolve(name)));
         PeerRequestHandler unknown = (_, _) ->
                 new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
         return new PeerMessenger(
                 new PeerRequestRouter(() -> report(name), () -> Set.of(MANAGER), manager -> name.equals("b"), unknown),
                 () -> report(name),
-                () -> Set.of(HERE),
+                () -> Set.of(LOOPBACK),
                 Set::of,
                 membership,
-                new Loopback(addresses.get(Math.max(0, NAMES.indexOf(name))).getPort()));
+                new FakeHost(addresses.get(Math.max(0, NAMES.indexOf(name))).getPort()));
     }
 
-    private void apply(int index, ClusterSecret... secrets) {
-        links.get(index)
+    private void applySecrets(int index, ClusterSecret... secrets) {
+        messengers
+                .get(index)
                 .apply(
                         NAMES.get(index),
                         new PeersConfig(
@@ -154,105 +153,105 @@ class PeerMessengerTest {
                         Set.of());
     }
 
-    private static void awaitHeard(PeerMessenger link, String... names) {
-        await().atMost(SOON)
-                .untilAsserted(() -> assertThat(link.hosts().all().stream()
-                                .map(heard -> heard.report().agent()))
+    private static void awaitReportsFrom(PeerMessenger messenger, String... names) {
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(messenger.hosts().all().stream()
+                                .map(host -> host.report().agent()))
                         .containsExactly(names));
-        // A report may come over their connection before this one has its own.
-        await().atMost(SOON)
-                .until(() -> link.status().connected() >= names.length
-                        && link.status().configured() > names.length);
+        // A report can arrive on an incoming connection before the outgoing connection is established.
+        await().atMost(TIMEOUT)
+                .until(() -> messenger.status().connected() >= names.length
+                        && messenger.status().configured() > names.length);
     }
 
     @Test
-    void eachHearsTheOthersAndCountsAllThree() {
-        awaitHeard(links.get(0), "b", "c");
-        awaitHeard(links.get(1), "a", "c");
-        awaitHeard(links.get(2), "a", "b");
-        for (PeerMessenger link : links) {
-            assertThat(link.configured()).isEqualTo(3);
-            assertThat(NAMES.stream().filter(link.hosts()::counts)).hasSize(3);
-            assertThat(link.hosts().counts("stranger")).isFalse();
-            assertThat(NAMES).contains(link.hosts().agentAt(new Endpoint(HERE.getHostAddress(), 2377)));
-            assertThat(link.hosts().agentAt(MANAGER)).isEmpty();
+    void exchangesReportsAndCountsAllMembers() {
+        awaitReportsFrom(messengers.get(0), "b", "c");
+        awaitReportsFrom(messengers.get(1), "a", "c");
+        awaitReportsFrom(messengers.get(2), "a", "b");
+        for (PeerMessenger messenger : messengers) {
+            assertThat(messenger.configured()).isEqualTo(3);
+            assertThat(NAMES.stream().filter(messenger.hosts()::counts)).hasSize(3);
+            assertThat(messenger.hosts().counts("stranger")).isFalse();
+            assertThat(NAMES).contains(messenger.hosts().agentAt(new Endpoint(LOOPBACK.getHostAddress(), 2377)));
+            assertThat(messenger.hosts().agentAt(MANAGER)).isEmpty();
         }
-        assertThat(links.get(1).hosts().all().getFirst().report()).isEqualTo(report("a"));
-        long first = links.get(1).hosts().all().getFirst().heard().nanos();
-        await().atMost(SOON)
-                .until(() -> links.get(1).hosts().all().getFirst().heard().nanos() - first > 0);
+        assertThat(messengers.get(1).hosts().all().getFirst().report()).isEqualTo(report("a"));
+        long first = messengers.get(1).hosts().all().getFirst().heard().nanos();
+        await().atMost(TIMEOUT)
+                .until(() -> messengers.get(1).hosts().all().getFirst().heard().nanos() - first > 0);
     }
 
     @Test
-    void whoEndsOnPurposeSaysSoAndIsBackWithItsNextReport() {
-        awaitHeard(links.get(0), "b", "c");
-        assertThat(left()).isEmpty();
-        links.get(1).close();
-        await().atMost(SOON).until(() -> left().equals(List.of("b")));
-        links.set(1, link("b"));
-        apply(1, SECRET);
-        await().atMost(SOON).until(() -> left().isEmpty());
+    void recordsCleanShutdownUntilNextReport() {
+        awaitReportsFrom(messengers.get(0), "b", "c");
+        assertThat(agentsThatShutDown()).isEmpty();
+        messengers.get(1).close();
+        await().atMost(TIMEOUT).until(() -> agentsThatShutDown().equals(List.of("b")));
+        messengers.set(1, newMessenger("b"));
+        applySecrets(1, SECRET);
+        await().atMost(TIMEOUT).until(() -> agentsThatShutDown().isEmpty());
     }
 
     @Test
-    void aManagerIsTriedForOthersAndNothingElseIs() {
-        awaitHeard(links.get(0), "b", "c");
-        PeerMessenger a = links.get(0);
-        assertThat(a.ask("b", new PeerRequest.Reach(MANAGER), SOON)).isEqualTo(new PeerReply.Reached(true));
-        assertThat(a.ask("c", new PeerRequest.Reach(MANAGER), SOON)).isEqualTo(new PeerReply.Reached(false));
-        assertThat(a.ask("b", new PeerRequest.Reach(new Endpoint("10.0.0.1", 22)), SOON))
+    void probesOnlyKnownManagersForPeers() {
+        awaitReportsFrom(messengers.get(0), "b", "c");
+        PeerMessenger a = messengers.get(0);
+        assertThat(a.ask("b", new PeerRequest.Reach(MANAGER), TIMEOUT)).isEqualTo(new PeerReply.Reached(true));
+        assertThat(a.ask("c", new PeerRequest.Reach(MANAGER), TIMEOUT)).isEqualTo(new PeerReply.Reached(false));
+        assertThat(a.ask("b", new PeerRequest.Reach(new Endpoint("10.0.0.1", 22)), TIMEOUT))
                 .isInstanceOfSatisfying(
                         PeerReply.Refused.class,
                         refused -> assertThat(refused.reason()).isEqualTo(PeerRequestRouter.NOT_A_MANAGER));
-        assertThat(a.ask("nobody", new PeerRequest.Reach(MANAGER), SOON)).isInstanceOf(PeerReply.NoAnswer.class);
+        assertThat(a.ask("nobody", new PeerRequest.Reach(MANAGER), TIMEOUT)).isInstanceOf(PeerReply.NoAnswer.class);
         assertThat(a.status().requests().get("reach"))
                 .isEqualTo(Map.of("answered", 2L, "refused", 1L, "no-answer", 1L));
     }
 
     @Test
-    void nobodyReportsForAnother() {
-        awaitHeard(links.get(0), "b", "c");
-        assertThat(links.get(0).ask("b", new PeerRequest.Report(report("c")), SOON))
+    void refusesReportInAnotherAgentsName() {
+        awaitReportsFrom(messengers.get(0), "b", "c");
+        assertThat(messengers.get(0).ask("b", new PeerRequest.Report(report("c")), TIMEOUT))
                 .isInstanceOfSatisfying(
                         PeerReply.Refused.class,
                         refused -> assertThat(refused.reason()).isEqualTo(PeerRefusal.BAD_NAME.label()));
-        assertThat(links.get(1).status().refused().get(PeerRefusal.BAD_NAME.label()))
+        assertThat(messengers.get(1).status().refused().get(PeerRefusal.BAD_NAME.label()))
                 .isOne();
     }
 
     @Test
-    void aReloadWithAnotherSecretCutsOffAndWithoutOneEndsTheChannel() {
-        awaitHeard(links.get(0), "b", "c");
-        apply(2, OTHER);
-        await().atMost(SOON)
-                .until(() -> links.get(0).status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
-                        && links.get(0).status().connected() == 1);
-        assertThat(links.get(0).status().toString()).doesNotContain("secret that", "another secret,");
-        assertThat(links.get(0).configured()).isEqualTo(3);
+    void appliesChangedAndRemovedSecretsOnReload() {
+        awaitReportsFrom(messengers.get(0), "b", "c");
+        applySecrets(2, OTHER_SECRET);
+        await().atMost(TIMEOUT)
+                .until(() -> messengers.get(0).status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
+                        && messengers.get(0).status().connected() == 1);
+        assertThat(messengers.get(0).status().toString()).doesNotContain("secret that", "another secret,");
+        assertThat(messengers.get(0).configured()).isEqualTo(3);
 
-        apply(2, OTHER, SECRET);
-        apply(0, SECRET, OTHER);
-        apply(1, SECRET, OTHER);
-        await().atMost(SOON).until(() -> links.get(0).status().connected() == 2);
+        applySecrets(2, OTHER_SECRET, SECRET);
+        applySecrets(0, SECRET, OTHER_SECRET);
+        applySecrets(1, SECRET, OTHER_SECRET);
+        await().atMost(TIMEOUT).until(() -> messengers.get(0).status().connected() == 2);
 
-        apply(2);
-        await().atMost(SOON).until(() -> links.get(0).status().connected() == 1);
-        assertThat(links.get(2).status()).isEqualTo(PeersStatus.OFF);
-        assertThat(links.get(2).configured()).isZero();
-        assertThat(links.get(2).ask("a", new PeerRequest.Reach(MANAGER), SOON))
+        applySecrets(2);
+        await().atMost(TIMEOUT).until(() -> messengers.get(0).status().connected() == 1);
+        assertThat(messengers.get(2).status()).isEqualTo(PeersStatus.OFF);
+        assertThat(messengers.get(2).configured()).isZero();
+        assertThat(messengers.get(2).ask("a", new PeerRequest.Reach(MANAGER), TIMEOUT))
                 .isEqualTo(new PeerReply.NoAnswer("the channel between the agents is not open"));
     }
 
     @Test
-    void whoeverIsGoneIsShownAsGoneButWasHeard() {
-        awaitHeard(links.get(0), "b", "c");
-        links.get(2).close();
-        await().atMost(SOON)
-                .until(() -> links.get(0).status().peers().stream()
+    void showsStoppedAgentAsDisconnectedMember() {
+        awaitReportsFrom(messengers.get(0), "b", "c");
+        messengers.get(2).close();
+        await().atMost(TIMEOUT)
+                .until(() -> messengers.get(0).status().peers().stream()
                         .anyMatch(peer -> peer.name().equals("c")
                                 && !peer.connected()
                                 && !peer.reason().isEmpty()));
-        assertThat(links.get(0).status().peers())
+        assertThat(messengers.get(0).status().peers())
                 .filteredOn(peer -> peer.name().equals("b"))
                 .singleElement()
                 .satisfies(peer -> {
@@ -260,11 +259,11 @@ class PeerMessengerTest {
                     assertThat(peer.counts()).isTrue();
                     assertThat(peer.swarmState()).isEqualTo("NO_LEADER");
                 });
-        assertThat(links.get(0).configured()).isEqualTo(3);
+        assertThat(messengers.get(0).configured()).isEqualTo(3);
     }
 
-    private List<String> left() {
-        return links.get(0).hosts().all().stream()
+    private List<String> agentsThatShutDown() {
+        return messengers.get(0).hosts().all().stream()
                 .filter(host -> host.left() != null)
                 .map(Hosts.Host::name)
                 .toList();

@@ -7,17 +7,18 @@ import dev.holdfast.swarm.core.world.Hosts;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
+/** Tests that a flood of invented agent names cannot keep a real agent out of the bounded table of reports. */
 class PeerReportsTest {
 
     @Test
-    void whoeverMakesUpNamesKeepsNobodyOut() {
-        PeerReports heard = new PeerReports();
+    void evictsUnexpectedAgentsWhenFull() {
+        PeerReports reports = new PeerReports();
         for (int i = 0; i < 300; i++) {
-            heard.recordReport(OwnReport.withoutSwarm("liar" + i, false));
+            reports.recordReport(OwnReport.withoutSwarm("liar" + i, false));
         }
-        assertThat(heard.all()).hasSize(256);
-        heard.makeRoom(Set.of("b"));
-        heard.recordReport(OwnReport.withoutSwarm("b", false));
-        assertThat(heard.all()).extracting(Hosts.Host::name).containsExactly("b");
+        assertThat(reports.all()).hasSize(256);
+        reports.makeRoom(Set.of("b"));
+        reports.recordReport(OwnReport.withoutSwarm("b", false));
+        assertThat(reports.all()).extracting(Hosts.Host::name).containsExactly("b");
     }
 }

@@ -8,6 +8,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
+/** Tests that a failing or blocking task neither stops the scheduler nor delays other tasks. */
 class SchedulerTest {
     @Test
     void reportsATaskThatThrowsAndRunsItAgain() {

@@ -13,10 +13,15 @@ import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A program of its own that traces the process whose id it reads, until its input ends. A traced process that is killed
- * stays, as one does that hangs in the kernel, until its tracer is gone.
+ * A helper program with which {@link ScriptRunnerTest} simulates a process that cannot be killed. It reads a
+ * process id from stdin and attaches to that process with ptrace(2). If the process is then killed, its parent
+ * cannot reap it until this program exits, which it does when stdin closes.
  */
 final class Tracer {
+    // The progress signals that this program writes to stdout.
+    static final char READY = 'r';
+    static final char ATTACHED = 'y';
+    static final char FAILED = 'n';
     /** ptrace(2): trace without stopping. */
     private static final long PTRACE_SEIZE = 0x4206;
 
@@ -27,15 +32,15 @@ final class Tracer {
         MethodHandle ptrace = linker.downcallHandle(
                 linker.defaultLookup().findOrThrow("ptrace"),
                 FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_LONG));
-        say('r');
+        signal(READY);
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
-        long done = (long) ptrace.invokeExact(PTRACE_SEIZE, Integer.parseInt(in.readLine()), 0L, 0L);
-        say(done == 0 ? 'y' : 'n');
+        long result = (long) ptrace.invokeExact(PTRACE_SEIZE, Integer.parseInt(in.readLine()), 0L, 0L);
+        signal(result == 0 ? ATTACHED : FAILED);
         in.transferTo(Writer.nullWriter());
     }
 
-    private static void say(char answer) throws IOException {
-        System.out.write(answer);
+    private static void signal(char progress) throws IOException {
+        System.out.write(progress);
         System.out.flush();
     }
 }

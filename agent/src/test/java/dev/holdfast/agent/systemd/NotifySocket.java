@@ -13,10 +13,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** The other end of sd_notify: a real datagram socket, held by a process that prints each datagram as one line. */
+/**
+ * A stand-in for systemd's sd_notify socket. The JDK has no Unix datagram sockets, so a small Perl process binds
+ * the socket and prints each datagram as one line.
+ */
 final class NotifySocket implements AutoCloseable {
-    private static final Duration LIMIT = Duration.ofSeconds(20);
-    private static final String RECEIVER = """
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final String RECEIVER_SCRIPT = """
             use Socket;
             $| = 1;
             socket(my $s, AF_UNIX, SOCK_DGRAM, 0) or die $!;
@@ -31,7 +34,7 @@ final class NotifySocket implements AutoCloseable {
 
     NotifySocket(Path folder) throws IOException, InterruptedException {
         this.path = folder.resolve("notify");
-        this.process = new ProcessBuilder("perl", "-e", RECEIVER, path.toString())
+        this.process = new ProcessBuilder("perl", "-e", RECEIVER_SCRIPT, path.toString())
                 .redirectErrorStream(true)
                 .start();
         Thread.ofVirtual().start(this::read);
@@ -51,24 +54,24 @@ final class NotifySocket implements AutoCloseable {
         return path.toString();
     }
 
-    /** The next datagram, its lines separated by {@code |}. */
+    /** Waits for the next datagram, and returns it with {@code |} in place of its line breaks. */
     String next() throws InterruptedException {
-        String datagram = datagrams.poll(LIMIT.toSeconds(), TimeUnit.SECONDS);
+        String datagram = datagrams.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         assertThat(datagram).as("a datagram").isNotNull();
         return datagram;
     }
 
-    /** The first datagram that fits; those before it are passed over. */
-    String next(Predicate<String> fits) throws InterruptedException {
+    /** Skips datagrams until one matches, and returns that one. */
+    String next(Predicate<String> matcher) throws InterruptedException {
         while (true) {
             String datagram = next();
-            if (fits.test(datagram)) {
+            if (matcher.test(datagram)) {
                 return datagram;
             }
         }
     }
 
-    /** What has arrived and was not taken. */
+    /** Returns the datagrams that have arrived but were not consumed yet. */
     List<String> pending() {
         return List.copyOf(datagrams);
     }

@@ -19,6 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests the sd_notify messages, the watchdog and the status line, with a {@link NotifySocket} in place of
+ * systemd.
+ */
 @Timeout(60)
 class SystemdNotifierTest {
     private static final long PID = 4711;
@@ -28,16 +32,16 @@ class SystemdNotifierTest {
     private Path folder;
 
     @Test
-    void whatIsSaidArrivesInTheWordsOfSdNotify() throws Exception {
+    void sendsSdNotifyMessages() throws Exception {
         try (NotifySocket socket = new NotifySocket(folder)) {
-            SystemdNotifier manager = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket.name()), PID);
+            SystemdNotifier notifier = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket.name()), PID);
 
-            manager.ready();
-            manager.status("VI_1 MASTER\nREADY=0");
-            manager.alive();
-            manager.stopping();
+            notifier.ready();
+            notifier.status("VI_1 MASTER\nREADY=0");
+            notifier.alive();
+            notifier.stopping();
 
-            assertThat(manager.isPresent()).isTrue();
+            assertThat(notifier.isPresent()).isTrue();
             assertThat(socket.next()).isEqualTo("READY=1");
             assertThat(socket.next()).isEqualTo("STATUS=VI_1 MASTER READY=0");
             assertThat(socket.next()).isEqualTo("WATCHDOG=1");
@@ -45,18 +49,18 @@ class SystemdNotifierTest {
         }
     }
 
-    /** The manager refuses a reload whose time lies before its own request. */
+    /** The clock matters, because systemd ignores a reload notification that is older than its own request. */
     @Test
-    void aReloadCarriesTheTimeOfTheClockThatTheKernelCountsFromBoot() throws Exception {
+    void stampsReloadWithMonotonicClock() throws Exception {
         try (NotifySocket socket = new NotifySocket(folder)) {
             long before = monotonicMicros();
             SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket.name()), PID).reloading();
             long after = monotonicMicros();
 
-            var told = RELOADING.matcher(socket.next());
+            var message = RELOADING.matcher(socket.next());
 
-            assertThat(told.matches()).isTrue();
-            assertThat(Long.parseLong(told.group(1))).isBetween(before, after);
+            assertThat(message.matches()).isTrue();
+            assertThat(Long.parseLong(message.group(1))).isBetween(before, after);
         }
     }
 
@@ -83,7 +87,7 @@ class SystemdNotifierTest {
         "     ten,        ,",
         "9223372036854775807, ,",
     })
-    void theWatchdogIsTheEnvironments(String micros, String pid, Long millis) {
+    void readsWatchdogTimeoutFromEnvironment(String micros, String pid, Long millis) {
         Map<String, String> environment = new HashMap<>(Map.of("NOTIFY_SOCKET", "/run/nobody"));
         Optional.ofNullable(micros).ifPresent(value -> environment.put("WATCHDOG_USEC", value));
         Optional.ofNullable(pid).ifPresent(value -> environment.put("WATCHDOG_PID", value));
@@ -93,53 +97,53 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void whereNobodyAskedOrNobodyListensNothingFails() {
-        SystemdNotifier nobody = SystemdNotifier.of(Map.of("WATCHDOG_USEC", "10000000"), PID);
-        SystemdNotifier deaf = SystemdNotifier.of(
+    void toleratesMissingOrUnusableSocket() {
+        SystemdNotifier withoutSocket = SystemdNotifier.of(Map.of("WATCHDOG_USEC", "10000000"), PID);
+        SystemdNotifier missingSocket = SystemdNotifier.of(
                 Map.of("NOTIFY_SOCKET", folder.resolve("missing").toString()), PID);
-        SystemdNotifier strange = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", "vsock:2:1234"), PID);
+        SystemdNotifier unsupportedSocket = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", "vsock:2:1234"), PID);
 
-        assertThat(nobody.isPresent()).isFalse();
-        assertThat(nobody.watchdog()).isEmpty();
+        assertThat(withoutSocket.isPresent()).isFalse();
+        assertThat(withoutSocket.watchdog()).isEmpty();
         assertThatCode(() -> {
-                    nobody.ready();
-                    deaf.ready();
-                    strange.ready();
+                    withoutSocket.ready();
+                    missingSocket.ready();
+                    unsupportedSocket.ready();
                 })
                 .doesNotThrowAnyException();
     }
 
     @Test
-    void theHeartBeatsWhileTheAgentIsWellAndWhileItLeavesAndTellsWhatHasChanged() throws Exception {
+    void sendsKeepAlivesOnlyWhileHealthyOrStopping() throws Exception {
         try (NotifySocket socket = new NotifySocket(folder)) {
-            AtomicBoolean well = new AtomicBoolean(true);
-            Semaphore asked = new Semaphore(0);
-            AtomicReference<String> roles = new AtomicReference<>("VI_1 BACKUP");
-            SystemdNotifier manager =
+            AtomicBoolean healthy = new AtomicBoolean(true);
+            Semaphore failedHealthChecks = new Semaphore(0);
+            AtomicReference<String> statusLine = new AtomicReference<>("VI_1 BACKUP");
+            SystemdNotifier notifier =
                     SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket.name(), "WATCHDOG_USEC", "200000"), PID);
-            try (SystemdWatchdog heartbeat = SystemdWatchdog.start(
-                    manager,
+            try (SystemdWatchdog watchdog = SystemdWatchdog.start(
+                    notifier,
                     () -> {
-                        boolean answer = well.get();
-                        if (!answer) {
-                            asked.release();
+                        boolean isHealthy = healthy.get();
+                        if (!isHealthy) {
+                            failedHealthChecks.release();
                         }
-                        return answer;
+                        return isHealthy;
                     },
-                    roles::get)) {
+                    statusLine::get)) {
                 assertThat(socket.next()).isEqualTo("WATCHDOG=1");
                 assertThat(socket.next()).isEqualTo("STATUS=VI_1 BACKUP");
                 assertThat(socket.next()).isEqualTo("WATCHDOG=1");
 
-                well.set(false);
-                asked.acquire();
-                roles.set("VI_1 MASTER");
-                heartbeat.changed();
+                healthy.set(false);
+                failedHealthChecks.acquire();
+                statusLine.set("VI_1 MASTER");
+                watchdog.changed();
                 socket.next("STATUS=VI_1 MASTER"::equals);
-                asked.acquire(4);
+                failedHealthChecks.acquire(4);
                 assertThat(socket.pending()).isEmpty();
 
-                heartbeat.stopping();
+                watchdog.stopping();
                 socket.next("STOPPING=1"::equals);
                 socket.next("STATUS=leaving"::equals);
                 assertThat(socket.next()).isEqualTo("WATCHDOG=1");
@@ -147,18 +151,22 @@ class SystemdNotifierTest {
         }
     }
 
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            VI_1=BACKUP | VI_1 BACKUP
-            b=MASTER a=FAULT | a FAULT, b MASTER
-            a=MASTER b=MASTER c=BACKUP d=MASTER e=FAULT | 1 BACKUP, 1 FAULT, 3 MASTER
-            """)
-    void theRolesOfManyInstancesAreCounted(String roles, String line) {
-        Map<String, VrrpState> map = new HashMap<>();
-        for (String role : roles.split(" ", -1)) {
-            map.put(role.substring(0, role.indexOf('=')), VrrpState.valueOf(role.substring(role.indexOf('=') + 1)));
-        }
+    @Test
+    void namesFewInstancesInStatusLine() {
+        assertThat(SystemdStatusLine.of(Map.of("VI_1", VrrpState.BACKUP))).isEqualTo("VI_1 BACKUP");
+        assertThat(SystemdStatusLine.of(Map.of("b", VrrpState.MASTER, "a", VrrpState.FAULT)))
+                .isEqualTo("a FAULT, b MASTER");
+    }
 
-        assertThat(SystemdStatusLine.of(map)).isEqualTo(line);
+    @Test
+    void countsManyInstancesInStatusLine() {
+        Map<String, VrrpState> states = Map.of(
+                "a", VrrpState.MASTER,
+                "b", VrrpState.MASTER,
+                "c", VrrpState.BACKUP,
+                "d", VrrpState.MASTER,
+                "e", VrrpState.FAULT);
+
+        assertThat(SystemdStatusLine.of(states)).isEqualTo("1 BACKUP, 1 FAULT, 3 MASTER");
     }
 }

@@ -46,17 +46,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Built-in checks against real servers on the loopback interface. */
+/** Tests the built-in HTTP, TCP and DNS checks against real servers on the loopback interface. */
 class CheckTest {
     private static final Duration INTERVAL = Duration.ofMillis(20);
-    private static final Duration LONG = Duration.ofSeconds(20);
-    private static final Duration SHORT = Duration.ofMillis(300);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
-    private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
+    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
 
     @AfterEach
-    void end() {
+    void stopTrackers() {
         trackers.close();
     }
 
@@ -70,7 +70,8 @@ class CheckTest {
         "404, 200, 399, DOWN",
         "503, 200, 399, DOWN"
     })
-    void theStatusDecides(int status, int lowest, int highest, RiseFall.State expected) throws IOException {
+    void acceptsOnlyStatusCodesInConfiguredRange(int status, int lowest, int highest, RiseFall.State expected)
+            throws IOException {
         HttpServer server = HttpServer.create(loopback(), 0);
         server.createContext("/healthz", exchange -> {
             exchange.getResponseHeaders().add("Location", "/elsewhere");
@@ -79,7 +80,9 @@ class CheckTest {
         });
         server.start();
         try {
-            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/healthz", lowest, highest, true), LONG);
+            track(
+                    http("http://127.0.0.1:" + server.getAddress().getPort() + "/healthz", lowest, highest, true),
+                    LONG_TIMEOUT);
             awaitState(expected);
             assertThat(status().detail()).startsWith("status " + status);
         } finally {
@@ -88,19 +91,19 @@ class CheckTest {
     }
 
     @Test
-    void aServiceThatGoesAwayIsAFaultAndEndsWhenItIsBack() throws IOException {
-        HttpServer server = ok(0);
+    void faultsWhileServiceIsDownAndRecovers() throws IOException {
+        HttpServer server = startHealthyServer(0);
         int port = server.getAddress().getPort();
-        track(http("http://localhost:" + port + "/", 200, 399, true), LONG);
+        track(http("http://localhost:" + port + "/", 200, 399, true), LONG_TIMEOUT);
         awaitState(RiseFall.State.UP);
         server.stop(0);
-        await().until(() -> new EffectivePriority(100, List.of("check service")).equals(outcomes.get("VI_1")));
+        await().until(() -> new EffectivePriority(100, List.of("check service")).equals(priorities.get("VI_1")));
         assertThat(status().detail()).isEqualToIgnoringCase("connection refused");
-        HttpServer again = ok(port);
+        HttpServer restarted = startHealthyServer(port);
         try {
-            await().until(() -> new EffectivePriority(100, List.of()).equals(outcomes.get("VI_1")));
+            await().until(() -> new EffectivePriority(100, List.of()).equals(priorities.get("VI_1")));
         } finally {
-            again.stop(0);
+            restarted.stop(0);
         }
     }
 
@@ -113,12 +116,13 @@ class CheckTest {
         "818f, 0, DOWN, pi.hole: error 15",
         "0100, 1, DOWN, the answer is not DNS"
     })
-    void aNameServerMustKnowTheName(String flags, short records, RiseFall.State expected, String detail)
+    void evaluatesDnsResponseHeader(String flags, short records, RiseFall.State expected, String detail)
             throws IOException {
         try (DatagramSocket server = new DatagramSocket(loopback())) {
-            track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), LONG);
+            track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), LONG_TIMEOUT);
             DatagramPacket packet = new DatagramPacket(new byte[512], 512);
             server.receive(packet);
+            // Turn the query into a response by overwriting its flags and its answer count.
             ByteBuffer.wrap(packet.getData())
                     .putShort(2, (short) Integer.parseInt(flags, 16))
                     .putShort(6, records);
@@ -129,15 +133,15 @@ class CheckTest {
     }
 
     @Test
-    void aSilentNameServerIsDownAndIsAskedAgain() throws IOException {
+    void failsAndRetriesWhenNameServerDoesNotRespond() throws IOException {
         try (DatagramSocket server = new DatagramSocket(loopback())) {
-            track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), SHORT);
+            track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), SHORT_TIMEOUT);
             awaitState(RiseFall.State.DOWN);
         }
         await().until(() -> status().detail().equals("the port is closed"));
     }
 
-    /** Where each of them hangs, the deadline must hold. */
+    /** The server hangs before its response, in the headers, in the body, or between chunks. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -146,31 +150,30 @@ class CheckTest {
                 "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nbegun",
                 "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nbegun\r\n"
             })
-    void aServerThatHangsIsDownAtTheDeadlineAndIsNeverAskedTwiceAtOnce(String beginning) throws IOException {
-        try (Hanging server = new Hanging(beginning)) {
+    void timesOutOnHangingServerWithoutOverlappingChecks(String responsePrefix) throws IOException {
+        try (HangingServer server = new HangingServer(responsePrefix)) {
             long start = System.nanoTime();
-            track(http("http://127.0.0.1:" + server.port() + "/", 200, 399, true), SHORT);
+            track(http("http://127.0.0.1:" + server.port() + "/", 200, 399, true), SHORT_TIMEOUT);
             awaitState(RiseFall.State.DOWN);
             assertThat(status().detail()).isEqualTo("no answer within 300 ms");
-            await().until(() -> server.asked.get() >= 4);
-            // Three deadlines lie before the fourth request; a server may see the end of a request late,
-            // but never its beginning early.
+            await().until(() -> server.connections.get() >= 4);
+            // If checks do not overlap, three timeouts must pass before the fourth request.
             assertThat(Duration.ofNanos(System.nanoTime() - start))
-                    .isGreaterThan(SHORT.multipliedBy(3).minus(INTERVAL));
+                    .isGreaterThan(SHORT_TIMEOUT.multipliedBy(3).minus(INTERVAL));
         }
     }
 
     @Test
-    void eachCheckOpensANewConnectionAlsoIfTheServerKeepsTheOldOne() throws IOException {
-        try (Hanging server = new Hanging("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")) {
+    void opensNewConnectionForEachCheck() throws IOException {
+        try (HangingServer server = new HangingServer("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")) {
             track(http("http://127.0.0.1:" + server.port() + "/", 200, 399, true), Duration.ofMinutes(5));
-            await().until(() -> server.asked.get() >= 4);
+            await().until(() -> server.connections.get() >= 4);
             assertThat(status().state()).isEqualTo(RiseFall.State.UP);
         }
     }
 
     @Test
-    void lettersBeyondAsciiAreEncoded() throws IOException {
+    void percentEncodesNonAsciiPaths() throws IOException {
         HttpServer server = HttpServer.create(loopback(), 0);
         server.createContext("/", exchange -> {
             exchange.sendResponseHeaders(exchange.getRequestURI().getRawPath().equals("/%C3%A4") ? 200 : 400, -1);
@@ -178,7 +181,7 @@ class CheckTest {
         });
         server.start();
         try {
-            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/ä", 200, 399, true), LONG);
+            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/ä", 200, 399, true), LONG_TIMEOUT);
             awaitState(RiseFall.State.UP);
         } finally {
             server.stop(0);
@@ -186,20 +189,20 @@ class CheckTest {
     }
 
     @Test
-    void aBodyWithoutAnEndIsDown() throws IOException {
+    void failsOnEndlessResponseBody() throws IOException {
         HttpServer server = HttpServer.create(loopback(), 0);
         server.createContext("/", exchange -> {
             exchange.sendResponseHeaders(200, 0);
             try (OutputStream body = exchange.getResponseBody()) {
-                byte[] much = new byte[64 * 1024];
+                byte[] chunk = new byte[64 * 1024];
                 while (true) {
-                    body.write(much);
+                    body.write(chunk);
                 }
             }
         });
         server.start();
         try {
-            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/", 200, 399, true), LONG);
+            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/", 200, 399, true), LONG_TIMEOUT);
             awaitState(RiseFall.State.DOWN);
         } finally {
             server.stop(0);
@@ -208,7 +211,7 @@ class CheckTest {
 
     @ParameterizedTest
     @CsvSource({"false, UP", "true, DOWN"})
-    void aCertificateOfNobodyIsAcceptedOnlyWhereItIsNotVerified(
+    void acceptsSelfSignedCertificateOnlyWithoutVerification(
             boolean verify, RiseFall.State expected, @TempDir Path folder) throws Exception {
         HttpsServer server = HttpsServer.create(loopback(), 0);
         server.setHttpsConfigurator(new HttpsConfigurator(selfSigned(folder)));
@@ -218,8 +221,8 @@ class CheckTest {
         });
         server.start();
         try {
-            // The certificate is of another host too.
-            track(http("https://127.0.0.1:" + server.getAddress().getPort() + "/", 200, 399, verify), LONG);
+            // The certificate's host name does not match either.
+            track(http("https://127.0.0.1:" + server.getAddress().getPort() + "/", 200, 399, verify), LONG_TIMEOUT);
             awaitState(expected);
             if (verify) {
                 assertThat(status().detail()).contains("certification path");
@@ -230,7 +233,7 @@ class CheckTest {
     }
 
     @Test
-    void anAuthorityInTheHostsBundleIsTrusted(@TempDir Path folder) throws Exception {
+    void trustsAuthorityFromHostBundle(@TempDir Path folder) throws Exception {
         X509Certificate authority = trusted(List.of())[0];
         Path bundle = Files.writeString(
                 folder.resolve("ca.crt"),
@@ -244,11 +247,11 @@ class CheckTest {
     }
 
     @Test
-    void aPortThatAcceptsIsUpAndOneThatRefusesIsDown() throws IOException {
+    void passesOnlyWhileTcpPortAcceptsConnections() throws IOException {
         int port;
         try (ServerSocket server = new ServerSocket(0, 16, InetAddress.getLoopbackAddress())) {
             port = server.getLocalPort();
-            track(new CheckConfig.Tcp(InetSocketAddress.createUnresolved("127.0.0.1", port)), LONG);
+            track(new CheckConfig.Tcp(InetSocketAddress.createUnresolved("127.0.0.1", port)), LONG_TIMEOUT);
             awaitState(RiseFall.State.UP);
         }
         awaitState(RiseFall.State.DOWN);
@@ -256,22 +259,24 @@ class CheckTest {
     }
 
     @Test
-    void aPortWhoseBacklogIsFullIsDownAtTheDeadline() throws IOException {
+    void timesOutWhenTcpBacklogIsFull() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 Socket first = new Socket();
                 Socket second = new Socket()) {
-            // The kernel takes one more than the backlog, then it drops what asks for a connection.
+            // The kernel queues one connection more than the backlog, and then drops further SYNs.
             first.connect(server.getLocalSocketAddress());
             second.connect(server.getLocalSocketAddress());
-            track(new CheckConfig.Tcp(InetSocketAddress.createUnresolved("127.0.0.1", server.getLocalPort())), SHORT);
+            track(
+                    new CheckConfig.Tcp(InetSocketAddress.createUnresolved("127.0.0.1", server.getLocalPort())),
+                    SHORT_TIMEOUT);
             awaitState(RiseFall.State.DOWN);
             assertThat(status().detail()).isEqualTo("no answer within 300 ms");
         }
     }
 
     @Test
-    void aNameThatDoesNotExistIsDown() {
-        track(new CheckConfig.Tcp(InetSocketAddress.createUnresolved("nowhere.invalid", 80)), LONG);
+    void failsOnUnknownHostName() {
+        track(new CheckConfig.Tcp(InetSocketAddress.createUnresolved("nowhere.invalid", 80)), LONG_TIMEOUT);
         awaitState(RiseFall.State.DOWN);
         assertThat(status().detail()).isEqualTo("unknown host");
     }
@@ -302,7 +307,7 @@ class CheckTest {
         return new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     }
 
-    private static HttpServer ok(int port) throws IOException {
+    private static HttpServer startHealthyServer(int port) throws IOException {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
         server.createContext("/", exchange -> {
             exchange.sendResponseHeaders(200, 2);
@@ -349,14 +354,14 @@ class CheckTest {
         return context;
     }
 
-    /** Answers with the beginning of an answer, then says nothing more until the other side closes. */
-    private static final class Hanging implements AutoCloseable {
+    /** A server that sends a fixed response prefix and then hangs until the client disconnects. */
+    private static final class HangingServer implements AutoCloseable {
         private final ServerSocket server = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
-        private final AtomicInteger asked = new AtomicInteger();
-        private final String beginning;
+        private final AtomicInteger connections = new AtomicInteger();
+        private final String responsePrefix;
 
-        Hanging(String beginning) throws IOException {
-            this.beginning = beginning;
+        HangingServer(String responsePrefix) throws IOException {
+            this.responsePrefix = responsePrefix;
             Thread.ofVirtual().start(this::accept);
         }
 
@@ -371,17 +376,17 @@ class CheckTest {
                     Thread.ofVirtual().start(() -> serve(client));
                 }
             } catch (IOException e) {
-                // Closed.
+                // The server was closed.
             }
         }
 
         private void serve(Socket client) {
             try (client) {
-                asked.incrementAndGet();
-                client.getOutputStream().write(beginning.getBytes(StandardCharsets.US_ASCII));
+                connections.incrementAndGet();
+                client.getOutputStream().write(responsePrefix.getBytes(StandardCharsets.US_ASCII));
                 client.getInputStream().transferTo(OutputStream.nullOutputStream());
             } catch (IOException e) {
-                // The check has had enough.
+                // The probe has disconnected.
             }
         }
 

@@ -28,16 +28,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Files that hold a number, with the meaning that keepalived.conf(5) gives them. */
+/**
+ * Tests how the number in a tracked file changes an instance's base priority of 100, as keepalived.conf(5)
+ * specifies.
+ */
 class FileTrackerTest {
     @TempDir
     private Path folder;
 
-    private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
+    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
 
     @AfterEach
-    void end() {
+    void stopTrackers() {
         trackers.close();
     }
 
@@ -63,22 +66,22 @@ class FileTrackerTest {
         "0, 0, true, 100, true",
         "1, 0, true, 100, false"
     })
-    void theNumberTimesTheWeightCounts(String text, int weight, boolean reverse, int priority, boolean fault)
+    void addsValueTimesWeightToPriority(String text, int weight, boolean reverse, int priority, boolean fault)
             throws IOException {
         Path file = Files.writeString(folder.resolve("number"), text);
         track(config(file, Optional.empty(), false), weight, reverse);
         await().until(() -> status().state() == RiseFall.State.UP);
-        awaitOutcome(new EffectivePriority(priority, fault ? List.of("file f") : List.of()));
+        awaitPriority(new EffectivePriority(priority, fault ? List.of("file f") : List.of()));
     }
 
     @ParameterizedTest
     @CsvSource({"/dev/null, not a regular file", "/proc/version, no number", "number, symbolic links"})
-    void anUnreadableFileKeepsItsValueAndSaysWhy(Path target, String why) throws IOException {
+    void keepsValueAndReportsReasonWhenFileIsUnreadable(Path target, String reason) throws IOException {
         Path file = Files.writeString(folder.resolve("number"), "5");
         track(config(file, Optional.empty(), false), 1, false);
-        awaitOutcome(new EffectivePriority(105, List.of()));
+        awaitPriority(new EffectivePriority(105, List.of()));
         Files.move(Files.createSymbolicLink(folder.resolve("new"), target), file, StandardCopyOption.ATOMIC_MOVE);
-        await().until(() -> status().detail().contains(why));
+        await().until(() -> status().detail().contains(reason));
         assertThat(status().value()).isEqualTo(5);
         assertThat(status().state()).isEqualTo(RiseFall.State.UP);
         Files.move(Files.writeString(folder.resolve("new"), "5"), file, StandardCopyOption.ATOMIC_MOVE);
@@ -86,34 +89,34 @@ class FileTrackerTest {
     }
 
     @Test
-    void eachChangeOfTheFileCountsAndAMissingFileIsZero() throws IOException {
+    void followsChangesAndTreatsMissingFileAsZero() throws IOException {
         Path file = folder.resolve("later").resolve("number");
         track(config(file, Optional.empty(), false), 1, false);
         await().until(() -> status().state() == RiseFall.State.UP);
         assertThat(status().detail()).isEqualTo("no such file, value 0");
         Files.createDirectory(file.getParent());
         Files.writeString(file, "5\n");
-        awaitOutcome(new EffectivePriority(105, List.of()));
+        awaitPriority(new EffectivePriority(105, List.of()));
         Files.move(Files.writeString(folder.resolve("new"), "-5\n"), file, StandardCopyOption.ATOMIC_MOVE);
-        awaitOutcome(new EffectivePriority(95, List.of()));
+        awaitPriority(new EffectivePriority(95, List.of()));
         assertThat(status()).isEqualTo(new TrackerStatus("f", TrackerKind.FILE, RiseFall.State.UP, -5, "value -5"));
         Files.delete(file);
-        awaitOutcome(new EffectivePriority(100, List.of()));
+        awaitPriority(new EffectivePriority(100, List.of()));
     }
 
     @ParameterizedTest
     @CsvSource({"''", "seven", "7seven", "0x7", "-"})
-    void aTextThatIsNoNumberLeavesTheLastOne(String text) throws IOException {
+    void keepsValueWhenContentIsNotNumeric(String text) throws IOException {
         Path file = Files.writeString(folder.resolve("number"), "5");
         track(config(file, Optional.empty(), false), 1, false);
-        awaitOutcome(new EffectivePriority(105, List.of()));
+        awaitPriority(new EffectivePriority(105, List.of()));
         Files.writeString(file, text);
         await().during(Duration.ofMillis(200))
-                .until(() -> new EffectivePriority(105, List.of()).equals(outcomes.get("VI_1")));
+                .until(() -> new EffectivePriority(105, List.of()).equals(priorities.get("VI_1")));
     }
 
     @Test
-    void aFifoOrADirectoryInItsPlaceHoldsNothingUp() throws Exception {
+    void doesNotBlockOnFifo() throws Exception {
         Path fifo = folder.resolve("fifo");
         assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
                 .isZero();
@@ -124,30 +127,30 @@ class FileTrackerTest {
 
     @ParameterizedTest
     @CsvSource({", false, 7", ", true, 7", "3, false, 3", "3, true, 7"})
-    void theInitialValueIsWrittenWhereThereIsNoneOrItIsToBeOverwritten(String old, boolean overwrite, int expected)
+    void writesInitialValueOnlyIfMissingOrOverwriteIsSet(String existingContent, boolean overwrite, int expected)
             throws IOException {
         Path file = folder.resolve("number");
-        if (old != null) {
-            Files.writeString(file, old);
+        if (existingContent != null) {
+            Files.writeString(file, existingContent);
         }
         track(config(file, Optional.of(7), overwrite), 1, false);
-        awaitOutcome(new EffectivePriority(100 + expected, List.of()));
+        awaitPriority(new EffectivePriority(100 + expected, List.of()));
         assertThat(read(file).strip()).isEqualTo(Integer.toString(expected));
     }
 
     @Test
-    void aReloadWithAnotherIntervalKeepsTheNumberAndTheFile() throws IOException {
+    void keepsValueAndFileAcrossReload() throws IOException {
         Path file = folder.resolve("number");
         track(config(file, Optional.of(7), true), 1, false);
-        awaitOutcome(new EffectivePriority(107, List.of()));
+        awaitPriority(new EffectivePriority(107, List.of()));
         Files.writeString(file, "8");
-        awaitOutcome(new EffectivePriority(108, List.of()));
-        outcomes.clear();
+        awaitPriority(new EffectivePriority(108, List.of()));
+        priorities.clear();
         FileConfig slower = new FileConfig("f", file, Duration.ofMillis(30), Optional.of(7), true, 1, false);
         track(slower, 2, false);
-        assertThat(outcomes).containsEntry("VI_1", new EffectivePriority(116, List.of()));
+        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(116, List.of()));
         Files.writeString(file, "9");
-        awaitOutcome(new EffectivePriority(118, List.of()));
+        awaitPriority(new EffectivePriority(118, List.of()));
     }
 
     private static FileConfig config(Path file, Optional<Integer> initValue, boolean overwrite) {
@@ -171,7 +174,7 @@ class FileTrackerTest {
         return trackers.contributions("VI_1").getFirst().tracker();
     }
 
-    private void awaitOutcome(EffectivePriority expected) {
-        await().until(() -> expected.equals(outcomes.get("VI_1")));
+    private void awaitPriority(EffectivePriority expected) {
+        await().until(() -> expected.equals(priorities.get("VI_1")));
     }
 }

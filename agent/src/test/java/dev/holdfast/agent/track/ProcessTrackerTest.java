@@ -29,27 +29,27 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Process trackers against processes that really run: copies of sleep under a name that nobody else has. */
+/** Tests process trackers against real processes. Each test runs copies of {@code sleep} under a unique name. */
 class ProcessTrackerTest {
     @TempDir
     private Path folder;
 
-    private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
+    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
     private final List<Process> started = new ArrayList<>();
     private String name = "";
     private Path program = Path.of("/");
 
     @BeforeEach
-    void copy() throws IOException {
-        // Longer than what the kernel keeps of a name, and unlike those of a run beside this one.
+    void copySleepUnderUniqueName() throws IOException {
+        // The name exceeds the kernel's limit of 15 bytes, and differs from the names in concurrent test runs.
         name = "hf" + Long.toString(System.nanoTime() % 1_000_000_000_000L, 36) + "-long-name";
         program = Files.copy(Path.of("/bin/sleep").toRealPath(), folder.resolve(name));
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
     @AfterEach
-    void end() throws InterruptedException {
+    void stopTrackersAndProcesses() throws InterruptedException {
         trackers.close();
         for (Process process : started) {
             process.destroyForcibly().waitFor();
@@ -57,21 +57,21 @@ class ProcessTrackerTest {
     }
 
     @Test
-    void aProcessThatIsGoneIsAFaultAndAZombieIsGone() throws Exception {
-        Process process = sleep("600");
+    void faultsWhileProcessIsMissing() throws Exception {
+        Process process = startProcess("600");
         track(config(List.of(name), false, ParamMatch.ANY, 1, Optional.empty()));
         awaitState(RiseFall.State.UP);
         assertThat(status().detail()).isEqualTo("1 running");
         process.destroyForcibly();
-        await().until(() -> new EffectivePriority(100, List.of("process p")).equals(outcomes.get("VI_1")));
+        await().until(() -> new EffectivePriority(100, List.of("process p")).equals(priorities.get("VI_1")));
         assertThat(status().detail()).isEqualTo("0 running, wanted: 1 or more");
-        sleep("600");
+        startProcess("600");
         awaitState(RiseFall.State.UP);
     }
 
     @Test
-    void aZombieDoesNotRun() throws Exception {
-        // The shell becomes a sleep that never asks after the child it had.
+    void doesNotCountZombies() throws Exception {
+        // The shell replaces itself with sleep, which never reaps the child.
         Process parent = new ProcessBuilder("/bin/sh", "-c", program + " 0.2 & exec sleep 600").start();
         started.add(parent);
         track(config(List.of(name), false, ParamMatch.ANY, 1, Optional.empty()));
@@ -91,9 +91,10 @@ class ProcessTrackerTest {
         "0, 0, 0, UP",
         "0, 2, 2, UP"
     })
-    void theQuorumDecides(int quorum, Integer max, int running, RiseFall.State expected) throws IOException {
+    void requiresProcessCountWithinQuorumRange(int quorum, Integer max, int running, RiseFall.State expected)
+            throws IOException {
         for (int i = 0; i < running; i++) {
-            sleep("600");
+            startProcess("600");
         }
         track(config(List.of(name), false, ParamMatch.ANY, quorum, Optional.ofNullable(max)));
         awaitState(expected);
@@ -114,8 +115,8 @@ class ProcessTrackerTest {
         "INITIAL, 600 6, UP",
         "INITIAL, 60 600, DOWN"
     })
-    void parametersAreCompared(ParamMatch match, String params, RiseFall.State expected) throws IOException {
-        sleep("600", "600");
+    void matchesArgumentsAccordingToMode(ParamMatch match, String params, RiseFall.State expected) throws IOException {
+        startProcess("600", "600");
         List<String> words = new ArrayList<>(List.of(name));
         if (!params.isEmpty()) {
             words.addAll(List.of(params.split(" ")));
@@ -125,8 +126,8 @@ class ProcessTrackerTest {
     }
 
     @Test
-    void theFullCommandIsThePathItWasStartedBy() throws IOException {
-        sleep("600");
+    void matchesFullCommandAgainstProgramPath() throws IOException {
+        startProcess("600");
         track(config(List.of(program.toString()), true, ParamMatch.ANY, 1, Optional.empty()));
         awaitState(RiseFall.State.UP);
         track(config(List.of(name), true, ParamMatch.ANY, 1, Optional.empty()));
@@ -134,26 +135,15 @@ class ProcessTrackerTest {
     }
 
     @Test
-    void aDelayForgivesARestart() throws Exception {
-        Process process = sleep("600");
-        ProcessConfig patient = new ProcessConfig(
-                "p",
-                List.of(name),
-                false,
-                ParamMatch.ANY,
-                1,
-                Optional.empty(),
-                Duration.ofMillis(20),
-                Duration.ZERO,
-                Duration.ofSeconds(20),
-                0,
-                false);
-        track(patient);
+    void toleratesRestartWithinTerminateDelay() throws Exception {
+        Process process = startProcess("600");
+        Duration terminateDelay = Duration.ofSeconds(20);
+        track(config(List.of(name), false, ParamMatch.ANY, 1, Optional.empty(), terminateDelay));
         awaitState(RiseFall.State.UP);
         process.destroyForcibly().waitFor();
         await().until(() -> status().detail().startsWith("0 running"));
         assertThat(status().state()).isEqualTo(RiseFall.State.UP);
-        sleep("600");
+        startProcess("600");
         await().until(() -> status().detail().startsWith("1 running"));
         assertThat(status().state()).isEqualTo(RiseFall.State.UP);
     }
@@ -166,7 +156,7 @@ class ProcessTrackerTest {
         }
     }
 
-    private Process sleep(String... seconds) throws IOException {
+    private Process startProcess(String... seconds) throws IOException {
         List<String> line = new ArrayList<>(List.of(program.toString()));
         line.addAll(List.of(seconds));
         Process process = new ProcessBuilder(line).start();
@@ -176,6 +166,16 @@ class ProcessTrackerTest {
 
     private static ProcessConfig config(
             List<String> process, boolean fullCommand, ParamMatch match, int quorum, Optional<Integer> max) {
+        return config(process, fullCommand, match, quorum, max, Duration.ZERO);
+    }
+
+    private static ProcessConfig config(
+            List<String> process,
+            boolean fullCommand,
+            ParamMatch match,
+            int quorum,
+            Optional<Integer> max,
+            Duration terminateDelay) {
         return new ProcessConfig(
                 "p",
                 process,
@@ -183,11 +183,11 @@ class ProcessTrackerTest {
                 match,
                 quorum,
                 max,
-                Duration.ofMillis(20),
-                Duration.ZERO,
-                Duration.ZERO,
-                0,
-                false);
+                /* interval= */ Duration.ofMillis(20),
+                /* forkDelay= */ Duration.ZERO,
+                terminateDelay,
+                /* weight= */ 0,
+                /* reverse= */ false);
     }
 
     private void track(ProcessConfig process) {

@@ -28,11 +28,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a look at the Swarm makes of a virtual router. */
+/**
+ * Tests how snapshots of the Swarm translate into this host's health, and so into the priority of its VRRP
+ * instance.
+ */
 @Timeout(60)
 class SwarmProbeTest {
 
-    private static SwarmSnapshot poll(
+    private static SwarmSnapshot snapshot(
             long nanos, SwarmState state, @Nullable ConnectionFault fault, SwarmNode... nodes) {
         List<Manager> managers = List.of(nodes).stream()
                 .map(SwarmNode::manager)
@@ -40,7 +43,7 @@ class SwarmProbeTest {
                 .toList();
         return new SwarmSnapshot(
                 state,
-                "said so",
+                "detail",
                 fault,
                 "me",
                 "10.0.0.1",
@@ -52,7 +55,7 @@ class SwarmProbeTest {
                 SwarmSnapshot.LocalState.OTHER);
     }
 
-    private static SwarmNode me(String state, String availability, boolean leader) {
+    private static SwarmNode localNode(String state, String availability, boolean leader) {
         return new SwarmNode(
                 "me",
                 "a",
@@ -66,7 +69,7 @@ class SwarmProbeTest {
                 SwarmNode.Traits.NONE);
     }
 
-    private static SwarmNode other(boolean leader) {
+    private static SwarmNode otherNode(boolean leader) {
         return new SwarmNode(
                 "other",
                 "b",
@@ -80,107 +83,124 @@ class SwarmProbeTest {
                 SwarmNode.Traits.NONE);
     }
 
-    private static String verdict(Optional<ProbeResult> reading) {
-        return reading.map(r -> r.success() ? "well" : "ill").orElse("unknown");
+    /** The outcome of a check, as used in the test tables. */
+    enum Health {
+        HEALTHY,
+        UNHEALTHY,
+        UNKNOWN
+    }
+
+    private static Health healthOf(Optional<ProbeResult> result) {
+        if (result.isEmpty()) {
+            return Health.UNKNOWN;
+        }
+        return result.get().success() ? Health.HEALTHY : Health.UNHEALTHY;
+    }
+
+    private static LatestSwarmSnapshot.Poll pollOfSwarmMember(SwarmSnapshot snapshot, boolean othersCanServe) {
+        return new LatestSwarmSnapshot.Poll(snapshot, /* beforeFirstSwarm= */ false, () -> othersCanServe, () -> false);
+    }
+
+    private static LatestSwarmSnapshot.Poll pollOfNewHost(SwarmSnapshot snapshot, boolean othersCanServe) {
+        return new LatestSwarmSnapshot.Poll(snapshot, /* beforeFirstSwarm= */ true, () -> othersCanServe, () -> false);
     }
 
     @ParameterizedTest
     @CsvSource({
-        "ready,        active, well",
-        "ready,        pause,  well",
-        "ready,        drain,  ill",
-        "down,         active, ill",
-        "disconnected, active, ill",
-        "unknown,      active, well",
+        "ready,        active, HEALTHY",
+        "ready,        pause,  HEALTHY",
+        "ready,        drain,  UNHEALTHY",
+        "down,         active, UNHEALTHY",
+        "disconnected, active, UNHEALTHY",
+        "unknown,      active, HEALTHY",
     })
-    void theLeadersWordOnThisNodeCounts(String state, String availability, String wanted) {
-        SwarmSnapshot seen = poll(1, SwarmState.HAS_LEADER, null, me(state, availability, false), other(true));
-        assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false), SwarmTracking.ON)))
-                .isEqualTo(wanted);
+    void evaluatesNodeStateAndAvailability(String state, String availability, Health expected) {
+        SwarmSnapshot snapshot =
+                snapshot(1, SwarmState.HAS_LEADER, null, localNode(state, availability, false), otherNode(true));
+        assertThat(healthOf(SwarmProbe.health(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource({
-        "DOCKER_DOWN, NOT_RUNNING,       ill",
-        "DOCKER_DOWN, NO_ANSWER,         ill",
-        "DOCKER_DOWN, PERMISSION_DENIED, unknown",
-        "DOCKER_DOWN, NOT_UNDERSTOOD,    unknown",
-        "INACTIVE,    ,                  ill",
-        "LOCKED,      ,                  ill",
-        "BROKEN,      ,                  ill",
-        "STARTING,    ,                  unknown",
-        "ELECTING,    ,                  unknown",
-        "NO_LEADER,   ,                  well",
-        "WORKER,      ,                  well",
-        "HAS_LEADER,  ,                  ill",
+        "DOCKER_DOWN, NOT_RUNNING,       UNHEALTHY",
+        "DOCKER_DOWN, NO_ANSWER,         UNHEALTHY",
+        "DOCKER_DOWN, PERMISSION_DENIED, UNKNOWN",
+        "DOCKER_DOWN, NOT_UNDERSTOOD,    UNKNOWN",
+        "INACTIVE,    ,                  UNHEALTHY",
+        "LOCKED,      ,                  UNHEALTHY",
+        "BROKEN,      ,                  UNHEALTHY",
+        "STARTING,    ,                  UNKNOWN",
+        "ELECTING,    ,                  UNKNOWN",
+        "NO_LEADER,   ,                  HEALTHY",
+        "WORKER,      ,                  HEALTHY",
+        "HAS_LEADER,  ,                  UNHEALTHY",
     })
-    void theStateCounts(SwarmState state, @Nullable ConnectionFault fault, String wanted) {
-        // With a leader that names no node at all: this one was removed.
-        SwarmSnapshot seen = poll(1, state, fault);
-        assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false), SwarmTracking.ON)))
-                .isEqualTo(wanted);
+    void evaluatesSwarmState(SwarmState state, @Nullable ConnectionFault fault, Health expected) {
+        // The snapshot lists no nodes, so HAS_LEADER means that this node was removed from the Swarm.
+        SwarmSnapshot snapshot = snapshot(1, state, fault);
+        assertThat(healthOf(SwarmProbe.health(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest
-    @CsvSource({"10.0.0.21, true, ill", "10.0.0.21, false, unknown", "10.0.0.1, true, unknown"})
-    void aHostWithANewAddressLeavesTheVirtualOneToOthers(String address, boolean elsewhere, String wanted) {
-        InetAddress own = InetAddress.ofLiteral(address);
+    @CsvSource({"10.0.0.21, true, UNHEALTHY", "10.0.0.21, false, UNKNOWN", "10.0.0.1, true, UNKNOWN"})
+    void failsAfterAddressChangeOnlyIfOthersCanServe(String address, boolean othersCanServe, Health expected) {
+        InetAddress currentAddress = InetAddress.ofLiteral(address);
         LocalAddresses host = new LocalAddresses() {
             @Override
             public Set<InetAddress> current() {
-                return Set.of(own);
+                return Set.of(currentAddress);
             }
 
             @Override
             public Source sourceFor(InetAddress other) {
-                return new Source("eth0", own);
+                return new Source("eth0", currentAddress);
             }
         };
-        var poll =
-                new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere, () -> false);
-        assertThat(verdict(SwarmProbe.lostAddress(poll, Set.of(), host))).isEqualTo(wanted);
+        var poll = pollOfSwarmMember(snapshot(1, SwarmState.NO_LEADER, null), othersCanServe);
+        assertThat(healthOf(SwarmProbe.lostAddress(poll, Set.of(), host))).isEqualTo(expected);
         assertThat(SwarmProbe.lostAddress(poll, Set.of(InetAddress.ofLiteral("10.0.0.1")), host))
-                .as("the Swarm knows it by the virtual address")
+                .as("the node address is a virtual address")
                 .isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"INACTIVE,", "DOCKER_DOWN, NOT_RUNNING", "DOCKER_DOWN, NO_ANSWER"})
-    void autoCountsFromTheFirstSwarm(SwarmState state, ConnectionFault fault) {
-        SwarmSnapshot seen = poll(1, state, fault);
-        var before = new LatestSwarmSnapshot.Poll(seen, true, () -> false, () -> false);
-        var besideASwarm = new LatestSwarmSnapshot.Poll(seen, true, () -> true, () -> false);
-        var after = new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false);
+    void ignoresDockerInAutoModeUntilHostHasJoinedSwarm(SwarmState state, ConnectionFault fault) {
+        SwarmSnapshot snapshot = snapshot(1, state, fault);
+        var newHost = pollOfNewHost(snapshot, /* othersCanServe= */ false);
+        var newHostNextToSwarm = pollOfNewHost(snapshot, /* othersCanServe= */ true);
+        var formerMember = pollOfSwarmMember(snapshot, /* othersCanServe= */ false);
 
-        assertThat(verdict(SwarmProbe.health(before, SwarmTracking.AUTO))).isEqualTo("well");
-        assertThat(SwarmProbe.whileWaiting(before, SwarmTracking.AUTO)).isEmpty();
-        assertThat(SwarmProbe.health(besideASwarm, SwarmTracking.AUTO).map(ProbeResult::value))
+        assertThat(healthOf(SwarmProbe.health(newHost, SwarmTracking.AUTO))).isEqualTo(Health.HEALTHY);
+        assertThat(SwarmProbe.whileWaiting(newHost, SwarmTracking.AUTO)).isEmpty();
+        assertThat(SwarmProbe.health(newHostNextToSwarm, SwarmTracking.AUTO).map(ProbeResult::value))
                 .contains(SwarmProbe.IN_DOUBT);
-        assertThat(verdict(SwarmProbe.health(after, SwarmTracking.AUTO))).isEqualTo("ill");
-        assertThat(verdict(SwarmProbe.health(before, SwarmTracking.ON))).isEqualTo("ill");
+        assertThat(healthOf(SwarmProbe.health(formerMember, SwarmTracking.AUTO)))
+                .isEqualTo(Health.UNHEALTHY);
+        assertThat(healthOf(SwarmProbe.health(newHost, SwarmTracking.ON))).isEqualTo(Health.UNHEALTHY);
     }
 
-    /** An instance of priority 100 that follows a Swarm. */
-    private static final class Followed implements AutoCloseable {
+    /** A host with one VRRP instance of priority 100 that tracks the Swarm. */
+    private static final class TrackingHost implements AutoCloseable {
         private volatile boolean isInDoubt;
         private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> isInDoubt);
         private final Trackers trackers = new Trackers((_, _) -> {}, polls);
         private long nanos;
 
-        Followed(SwarmTracking tracking) {
+        TrackingHost(SwarmTracking tracking) {
             TrackConfig track =
                     new TrackConfig(List.of(), List.of(), List.of(), List.of(), List.of(), Optional.of(tracking));
             trackers.apply(ConfigFixtures.vrrp(
                     List.of(new InstanceConfig(Fixtures.spec("VI_1", 51, 100), track, NotifyConfig.NONE)), List.of()));
         }
 
-        /** Shows the same again and again, until that comes of it. */
-        void seeUntil(EffectivePriority wanted, SwarmState state, SwarmNode... nodes) {
+        /** Publishes the same Swarm state repeatedly until the instance has the expected priority. */
+        void publishUntil(EffectivePriority expected, SwarmState state, SwarmNode... nodes) {
             await().until(() -> {
-                polls.polled(poll(++nanos, state, null, nodes), true);
-                return trackers.effective("VI_1", 100).equals(wanted);
+                polls.polled(snapshot(++nanos, state, null, nodes), true);
+                return trackers.effective("VI_1", 100).equals(expected);
             });
         }
 
@@ -199,41 +219,40 @@ class SwarmProbeTest {
     }
 
     @Test
-    void whatWasHeldAgainstAHostIsForgottenOnceTheSwarmHasNoLeaderSoThatSomebodyCanHeal() {
-        try (Followed host = new Followed(SwarmTracking.ON)) {
-            host.seeUntil(fault(), SwarmState.HAS_LEADER, me("down", "active", false), other(true));
-            host.seeUntil(priority(100), SwarmState.NO_LEADER);
+    void clearsFaultWhenLeaderIsLostSoThatHostCanHeal() {
+        try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
+            host.publishUntil(fault(), SwarmState.HAS_LEADER, localNode("down", "active", false), otherNode(true));
+            host.publishUntil(priority(100), SwarmState.NO_LEADER);
         }
     }
 
-    /** It is no fault: the host must still take over when the MASTER dies. */
+    /** The host must not be in FAULT, because it still has to take over if the MASTER fails. */
     @Test
-    void aHostThatReturnsAfterAHealDoesNotPreemptUntilItIsInTheSwarm() {
-        try (Followed host = new Followed(SwarmTracking.ON)) {
-            host.seeUntil(priority(100), SwarmState.NO_LEADER);
+    void doesNotPreemptAfterHealUntilRejoined() {
+        try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
+            host.publishUntil(priority(100), SwarmState.NO_LEADER);
             host.isInDoubt = true;
-            host.seeUntil(new EffectivePriority(100, List.of(), true), SwarmState.NO_LEADER);
-            host.seeUntil(priority(100), SwarmState.WORKER);
+            host.publishUntil(new EffectivePriority(100, List.of(), true), SwarmState.NO_LEADER);
+            host.publishUntil(priority(100), SwarmState.WORKER);
         }
     }
 
-    /** An engine that starts accepts a request, and answers it ten seconds later. */
+    /** A starting Docker daemon accepts a request but responds only ten seconds later, so no new snapshot arrives. */
     @Test
-    void anEngineThatRestartsIsDownWithoutAnotherAnswer() {
-        try (Followed host = new Followed(SwarmTracking.ON)) {
-            host.seeUntil(priority(100), SwarmState.HAS_LEADER, me("ready", "active", true));
-            host.polls.polled(poll(++host.nanos, SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING), true);
+    void faultsDuringDockerRestartWithoutFurtherSnapshots() {
+        try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
+            host.publishUntil(priority(100), SwarmState.HAS_LEADER, localNode("ready", "active", true));
+            host.polls.polled(snapshot(++host.nanos, SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING), true);
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> host.trackers.effective("VI_1", 100).equals(fault()));
         }
     }
 
-    /** Each request takes half a minute to time out. Without another host that can serve, a slow engine is the best there is. */
+    /** If no other host can serve, a slow Docker daemon is better than none. */
     @ParameterizedTest
-    @CsvSource({"true, ill", "false, unknown"})
-    void anEngineThatHangsAgainIsDownIfOthersCanServe(boolean elsewhere, String wanted) {
-        var poll = new LatestSwarmSnapshot.Poll(
-                poll(1, SwarmState.DOCKER_DOWN, ConnectionFault.NO_ANSWER), false, () -> elsewhere, () -> false);
-        assertThat(verdict(SwarmProbe.whileWaiting(poll, SwarmTracking.ON))).isEqualTo(wanted);
+    @CsvSource({"true, UNHEALTHY", "false, UNKNOWN"})
+    void failsOnHangingDockerOnlyIfOthersCanServe(boolean othersCanServe, Health expected) {
+        var poll = pollOfSwarmMember(snapshot(1, SwarmState.DOCKER_DOWN, ConnectionFault.NO_ANSWER), othersCanServe);
+        assertThat(healthOf(SwarmProbe.whileWaiting(poll, SwarmTracking.ON))).isEqualTo(expected);
     }
 }

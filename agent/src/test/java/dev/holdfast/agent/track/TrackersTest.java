@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.holdfast.agent.config.Command;
 import dev.holdfast.agent.config.ConfigFixtures;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
@@ -33,83 +34,76 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests script and interface trackers, and their effect on instance "VI_1" with base priority 100. The scripts
+ * really run; many succeed only while a marker file exists.
+ */
 class TrackersTest {
     @TempDir
     private Path folder;
 
-    private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
+    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
 
     @AfterEach
-    void end() {
+    void stopTrackers() {
         trackers.close();
     }
 
     @Test
-    void aFailingScriptWithoutWeightIsAFaultAndEndsWhenItSucceeds() throws Exception {
-        Path well = folder.resolve("well");
-        Files.createFile(well);
-        trackers.apply(config(fileCheck("apiserver", well), new TrackerReference("apiserver", 0, false)));
+    void faultsWhileUnweightedScriptFails() throws Exception {
+        Path healthyMarker = folder.resolve("healthy");
+        Files.createFile(healthyMarker);
+        trackers.apply(config(fileCheck("apiserver", healthyMarker), unweighted("apiserver")));
         awaitState("apiserver", RiseFall.State.UP);
-        Files.delete(well);
-        awaitOutcome(new EffectivePriority(100, List.of("script apiserver")));
-        Files.createFile(well);
-        awaitOutcome(new EffectivePriority(100, List.of()));
+        Files.delete(healthyMarker);
+        awaitPriority(new EffectivePriority(100, List.of("script apiserver")));
+        Files.createFile(healthyMarker);
+        awaitPriority(new EffectivePriority(100, List.of()));
     }
 
-    /** As seen where the host's locale has no name for a file: the tracker ended, and its last result stood for ever. */
+    /** The NUL character makes the probe throw. That must not kill the tracker's thread and leave a stale result. */
     @Test
-    void aTrackerThatCantEvenLookIsAFault() {
-        trackers.apply(config(script("s", "/bin/true", "/\0"), new TrackerReference("s", 0, false)));
-        awaitOutcome(new EffectivePriority(100, List.of("script s")));
-    }
-
-    @Test
-    void aWeightMovesThePriority() throws Exception {
-        Path well = folder.resolve("well");
-        trackers.apply(config(fileCheck("s", well), new TrackerReference("s", -30, false)));
-        awaitOutcome(new EffectivePriority(70, List.of()));
-        Files.createFile(well);
-        awaitOutcome(new EffectivePriority(100, List.of()));
+    void faultsWhenProbeThrows() {
+        trackers.apply(config(script("s", "/bin/true", "/\0"), unweighted("s")));
+        awaitPriority(new EffectivePriority(100, List.of("script s")));
     }
 
     @Test
-    void aHostThatDoesNotKnowItsHealthYetIsInDoubt() {
-        ScriptConfig endless = ConfigFixtures.script(
-                "endless",
-                sh("sleep 600"),
-                Duration.ofSeconds(1),
-                Duration.ofHours(1),
-                1,
-                1,
-                0,
-                false,
-                ScriptConfig.Init.UNKNOWN,
-                Optional.empty());
-        trackers.apply(config(endless, new TrackerReference("endless", 0, false)));
-        awaitOutcome(new EffectivePriority(100, List.of(), true));
+    void lowersPriorityByWeightWhileScriptFails() throws Exception {
+        Path healthyMarker = folder.resolve("healthy");
+        trackers.apply(config(fileCheck("s", healthyMarker), weighted("s", -30)));
+        awaitPriority(new EffectivePriority(70, List.of()));
+        Files.createFile(healthyMarker);
+        awaitPriority(new EffectivePriority(100, List.of()));
+    }
+
+    @Test
+    void doesNotPreemptBeforeFirstResult() {
+        ScriptConfig endless = endlessScript("endless").build();
+        trackers.apply(config(endless, unweighted("endless")));
+        awaitPriority(new EffectivePriority(100, List.of(), true));
         assertThat(statuses("VI_1"))
                 .containsExactly(new TrackerStatus("endless", TrackerKind.SCRIPT, RiseFall.State.UNKNOWN, 0, ""));
     }
 
     @Test
-    void aTrackerThatAReloadBringsChangesNothingBeforeItsResult() {
+    void ignoresTrackerAddedByReloadUntilFirstResult() {
         trackers.apply(ConfigFixtures.vrrp(
                 List.of(new InstanceConfig(
                         spec("VI_1", 51, 100), ConfigFixtures.track(List.of(), List.of()), NotifyConfig.NONE)),
                 List.of()));
-        awaitOutcome(new EffectivePriority(100, List.of()));
-        trackers.apply(config(script("slow", "/bin/sleep", "600"), new TrackerReference("slow", 0, false)));
-        assertThat(outcomes).containsEntry("VI_1", new EffectivePriority(100, List.of()));
+        awaitPriority(new EffectivePriority(100, List.of()));
+        trackers.apply(config(script("slow", "/bin/sleep", "600"), unweighted("slow")));
+        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(100, List.of()));
     }
 
     @Test
-    void aHungScriptCountsAsFailedAtItsDeadlineAndRunsAgainOnlyWhenItIsGone() {
+    void killsHungScriptBeforeRunningItAgain() {
         Path starts = folder.resolve("starts");
-        trackers.apply(config(
-                script("hung", "/bin/sh", "-c", "echo $$ >>" + starts + "; sleep 600"),
-                new TrackerReference("hung", 0, false)));
-        awaitOutcome(new EffectivePriority(100, List.of("script hung")));
+        trackers.apply(
+                config(script("hung", "/bin/sh", "-c", "echo $$ >>" + starts + "; sleep 600"), unweighted("hung")));
+        awaitPriority(new EffectivePriority(100, List.of("script hung")));
         assertThat(trackers.contributions("VI_1").getFirst().tracker().detail()).isEqualTo("killed after 300 ms");
         await().until(() -> read(starts).lines().count() >= 3);
         List<String> pids = read(starts).lines().toList();
@@ -117,47 +111,30 @@ class TrackersTest {
     }
 
     @Test
-    void riseAndFallAreCounted() throws Exception {
+    void requiresConsecutiveFailuresToGoDown() throws Exception {
         Path runs = folder.resolve("runs");
-        Path well = Files.createFile(folder.resolve("well"));
-        ScriptConfig counting = ConfigFixtures.script(
-                "s",
-                sh(
-                        "if [ -e $1 ]; then echo up >>$2; else echo down >>$2; exit 1; fi",
-                        well.toString(),
-                        runs.toString()),
-                Duration.ofMillis(20),
-                Duration.ofSeconds(5),
-                1,
-                4,
-                0,
-                false,
-                ScriptConfig.Init.UNKNOWN,
-                Optional.empty());
-        trackers.apply(config(counting, new TrackerReference("s", 0, false)));
+        Path healthyMarker = Files.createFile(folder.resolve("healthy"));
+        Command logResult = sh(
+                "if [ -e $1 ]; then echo up >>$2; else echo down >>$2; exit 1; fi",
+                healthyMarker.toString(),
+                runs.toString());
+        ScriptConfig counting = new ScriptBuilder("s", logResult).fall(4).build();
+        trackers.apply(config(counting, unweighted("s")));
         awaitState("s", RiseFall.State.UP);
-        Files.delete(well);
-        awaitOutcome(new EffectivePriority(100, List.of("script s")));
+        Files.delete(healthyMarker);
+        awaitPriority(new EffectivePriority(100, List.of("script s")));
         assertThat(read(runs).lines().filter("down"::equals).count()).isGreaterThanOrEqualTo(4);
     }
 
     @Test
-    void aTrackerThatIsUpAndFailsSaysWhenItGoesDown() throws Exception {
-        Path well = Files.createFile(folder.resolve("well"));
-        ScriptConfig patient = ConfigFixtures.script(
-                "s",
-                sh("test -e $1", well.toString()),
-                Duration.ofMillis(20),
-                Duration.ofSeconds(5),
-                1,
-                10_000,
-                0,
-                false,
-                ScriptConfig.Init.UNKNOWN,
-                Optional.empty());
-        trackers.apply(config(patient, new TrackerReference("s", 0, false)));
+    void reportsFailureThresholdWhileStillUp() throws Exception {
+        Path healthyMarker = Files.createFile(folder.resolve("healthy"));
+        ScriptConfig tolerant = new ScriptBuilder("s", sh("test -e $1", healthyMarker.toString()))
+                .fall(10_000)
+                .build();
+        trackers.apply(config(tolerant, unweighted("s")));
         awaitState("s", RiseFall.State.UP);
-        Files.delete(well);
+        Files.delete(healthyMarker);
         await().until(() -> trackers.contributions("VI_1")
                 .getFirst()
                 .tracker()
@@ -166,121 +143,85 @@ class TrackersTest {
     }
 
     @Test
-    void aScriptOfAMissingUserIsDownWithTheReason() {
-        ScriptConfig foreign = ConfigFixtures.script(
-                "s",
-                sh("exit 0"),
-                Duration.ofMillis(50),
-                Duration.ofSeconds(1),
-                1,
-                1,
-                0,
-                false,
-                ScriptConfig.Init.UNKNOWN,
-                Optional.of("nobody-of-that-name"));
-        trackers.apply(config(foreign, new TrackerReference("s", 0, false)));
+    void failsScriptOfUnknownUser() {
+        ScriptConfig ofUnknownUser =
+                new ScriptBuilder("s", sh("exit 0")).user("nobody-of-that-name").build();
+        trackers.apply(config(ofUnknownUser, unweighted("s")));
         awaitState("s", RiseFall.State.DOWN);
         assertThat(trackers.contributions("VI_1").getFirst().tracker().detail())
                 .contains("no user \"nobody-of-that-name\"");
     }
 
     @Test
-    void aScriptThatMayNotRunAsRootCountsAsFailed() throws Exception {
-        assumeTrue("root".equals(System.getProperty("user.name")), "only root is worth an attack");
+    void failsWorldWritableScriptAsRoot() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "the permission check applies only to root");
         Path program = Files.writeString(folder.resolve("check.sh"), "#!/bin/sh\nexit 0\n");
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
-        trackers.apply(config(script("s", program.toString()), new TrackerReference("s", 0, false)));
+        trackers.apply(config(script("s", program.toString()), unweighted("s")));
         awaitState("s", RiseFall.State.UP);
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxrwxrwx"));
-        awaitOutcome(new EffectivePriority(100, List.of("script s")));
+        awaitPriority(new EffectivePriority(100, List.of("script s")));
         assertThat(trackers.contributions("VI_1").getFirst().tracker().detail())
                 .contains("any user can change " + program);
     }
 
     @Test
-    void anInterfaceThatIsMissingIsAFaultAndOneThatIsUpIsNone() {
+    void faultsWhileInterfaceIsMissingOrWithoutCarrier() {
         trackers.linkChanged("eth1", LinkState.UP);
         InstanceConfig missing = new InstanceConfig(
                 spec("VI_1", 51, 100),
-                ConfigFixtures.track(List.of(), List.of(new TrackerReference("nowhere0", 0, false))),
+                ConfigFixtures.track(List.of(), List.of(unweighted("nowhere0"))),
                 NotifyConfig.NONE);
-        InstanceConfig loopback = new InstanceConfig(
-                spec("VI_2", 52, 100),
-                ConfigFixtures.track(List.of(), List.of(new TrackerReference("eth1", 0, false))),
-                NotifyConfig.NONE);
-        trackers.apply(ConfigFixtures.vrrp(List.of(missing, loopback), List.of()));
-        awaitOutcome(new EffectivePriority(100, List.of("interface nowhere0")));
+        InstanceConfig present = new InstanceConfig(
+                spec("VI_2", 52, 100), ConfigFixtures.track(List.of(), List.of(unweighted("eth1"))), NotifyConfig.NONE);
+        trackers.apply(ConfigFixtures.vrrp(List.of(missing, present), List.of()));
+        awaitPriority(new EffectivePriority(100, List.of("interface nowhere0")));
         await().until(() -> trackers.contributions("VI_2").getFirst().tracker().state() == RiseFall.State.UP);
-        await().until(() -> new EffectivePriority(100, List.of()).equals(outcomes.get("VI_2")));
+        await().until(() -> new EffectivePriority(100, List.of()).equals(priorities.get("VI_2")));
 
         trackers.linkChanged("eth1", LinkState.NO_CARRIER);
-        await().until(() -> new EffectivePriority(100, List.of("interface eth1")).equals(outcomes.get("VI_2")));
+        await().until(() -> new EffectivePriority(100, List.of("interface eth1")).equals(priorities.get("VI_2")));
         assertThat(trackers.contributions("VI_2").getFirst().tracker().detail()).isEqualTo("no carrier");
         trackers.linkChanged("nowhere0", LinkState.UP);
-        awaitOutcome(new EffectivePriority(100, List.of()));
+        awaitPriority(new EffectivePriority(100, List.of()));
     }
 
     @Test
-    void aReloadLeavesAnUnchangedTrackerItsStateAndItsProcess() {
+    void keepsUnchangedTrackerRunningAcrossReload() {
         Path starts = folder.resolve("starts");
-        ScriptConfig once = ConfigFixtures.script(
-                "s",
-                sh("echo run >>$1; exit 1", starts.toString()),
-                Duration.ofHours(1),
-                Duration.ofSeconds(5),
-                1,
-                1,
-                0,
-                false,
-                ScriptConfig.Init.UNKNOWN,
-                Optional.empty());
-        trackers.apply(config(once, new TrackerReference("s", -10, false)));
-        awaitOutcome(new EffectivePriority(90, List.of()));
-        trackers.apply(config(once, new TrackerReference("s", -20, false)));
-        assertThat(outcomes).containsEntry("VI_1", new EffectivePriority(80, List.of()));
+        ScriptConfig once = new ScriptBuilder("s", sh("echo run >>$1; exit 1", starts.toString()))
+                .interval(Duration.ofHours(1))
+                .build();
+        trackers.apply(config(once, weighted("s", -10)));
+        awaitPriority(new EffectivePriority(90, List.of()));
+        trackers.apply(config(once, weighted("s", -20)));
+        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(80, List.of()));
         assertThat(read(starts)).isEqualTo("run\n");
     }
 
     @ParameterizedTest
     @CsvSource({"UP, UP", "DOWN, DOWN", "UNKNOWN, UNKNOWN"})
-    void aScriptCountsAsWhatTheConfigurationSaysBeforeItsFirstResult(ScriptConfig.Init init, RiseFall.State expected) {
-        ScriptConfig endless = ConfigFixtures.script(
-                "s",
-                sh("sleep 600"),
-                Duration.ofSeconds(1),
-                Duration.ofHours(1),
-                1,
-                1,
-                0,
-                false,
-                init,
-                Optional.empty());
-        trackers.apply(config(endless, new TrackerReference("s", 0, false)));
+    void usesConfiguredInitialStateBeforeFirstResult(ScriptConfig.Init init, RiseFall.State expected) {
+        ScriptConfig endless = endlessScript("s").initialState(init).build();
+        trackers.apply(config(endless, unweighted("s")));
         assertThat(trackers.contributions("VI_1").getFirst().tracker().state()).isEqualTo(expected);
-        assertThat(!outcomes.get("VI_1").faults().isEmpty()).isEqualTo(expected == RiseFall.State.DOWN);
+        assertThat(!priorities.get("VI_1").faults().isEmpty()).isEqualTo(expected == RiseFall.State.DOWN);
     }
 
     @Test
-    void afterADownStartRiseResultsAreNeeded() {
+    void requiresConsecutiveSuccessesAfterStartingDown() {
         Path runs = folder.resolve("runs");
-        ScriptConfig well = ConfigFixtures.script(
-                "s",
-                sh("echo run >>$1", runs.toString()),
-                Duration.ofMillis(20),
-                Duration.ofSeconds(5),
-                3,
-                1,
-                0,
-                false,
-                ScriptConfig.Init.DOWN,
-                Optional.empty());
-        trackers.apply(config(well, new TrackerReference("s", 0, false)));
-        awaitOutcome(new EffectivePriority(100, List.of()));
+        ScriptConfig succeeding = new ScriptBuilder("s", sh("echo run >>$1", runs.toString()))
+                .rise(3)
+                .initialState(ScriptConfig.Init.DOWN)
+                .build();
+        trackers.apply(config(succeeding, unweighted("s")));
+        awaitPriority(new EffectivePriority(100, List.of()));
         assertThat(read(runs).lines().count()).isGreaterThanOrEqualTo(3);
     }
 
     @Test
-    void aStoppedScriptWithAStoppedChildCountsAsFailedAtItsDeadlineAndBothAreGoneBeforeTheNextRun() {
+    void killsSuspendedScriptAndItsChildAtTimeout() {
         Path pids = folder.resolve("pids");
         trackers.apply(config(
                 script(
@@ -288,41 +229,31 @@ class TrackersTest {
                         "/bin/sh",
                         "-c",
                         "sleep 600 & echo $! >>" + pids + "; echo $$ >>" + pids + "; kill -STOP $! $$"),
-                new TrackerReference("stopped", 0, false)));
-        awaitOutcome(new EffectivePriority(100, List.of("script stopped")));
+                unweighted("stopped")));
+        awaitPriority(new EffectivePriority(100, List.of("script stopped")));
         await().until(() -> read(pids).lines().count() >= 6);
         read(pids).lines().limit(4).forEach(pid -> await().until(() -> !Files.exists(Path.of("/proc", pid))));
     }
 
     @Test
-    void aChangedScriptGoesOnWithTheStateOfTheOneBefore() throws Exception {
-        Path well = folder.resolve("well");
-        trackers.apply(config(fileCheck("s", well), new TrackerReference("s", -30, false)));
-        awaitOutcome(new EffectivePriority(70, List.of()));
-        outcomes.clear();
-        ScriptConfig endless = ConfigFixtures.script(
-                "s",
-                sh("sleep 600"),
-                Duration.ofSeconds(1),
-                Duration.ofHours(1),
-                1,
-                1,
-                0,
-                false,
-                ScriptConfig.Init.UNKNOWN,
-                Optional.empty());
-        trackers.apply(config(endless, new TrackerReference("s", -30, false)));
+    void carriesStateOverToChangedScript() throws Exception {
+        Path healthyMarker = folder.resolve("healthy");
+        trackers.apply(config(fileCheck("s", healthyMarker), weighted("s", -30)));
+        awaitPriority(new EffectivePriority(70, List.of()));
+        priorities.clear();
+        ScriptConfig endless = endlessScript("s").build();
+        trackers.apply(config(endless, weighted("s", -30)));
         assertThat(trackers.effective("VI_1", 100)).isEqualTo(new EffectivePriority(70, List.of()));
-        // The instance itself may be a new one.
-        assertThat(outcomes).containsEntry("VI_1", new EffectivePriority(70, List.of()));
+        // The unchanged priority is published again, because the reload may have recreated the instance.
+        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(70, List.of()));
     }
 
     @Test
-    void aScriptThatNobodyTracksDoesNotRun() {
+    void doesNotRunUnreferencedScript() {
         Path starts = folder.resolve("starts");
         Path other = folder.resolve("other");
         trackers.apply(ConfigFixtures.vrrp(
-                List.of(instance(spec("VI_1", 51, 100), new TrackerReference("tracked", 0, false))),
+                List.of(instance(spec("VI_1", 51, 100), unweighted("tracked"))),
                 List.of(
                         script("tracked", "/bin/sh", "-c", "echo run >>" + other),
                         script("unused", "/bin/sh", "-c", "echo run >>" + starts))));
@@ -338,8 +269,8 @@ class TrackersTest {
         return script(name, "/usr/bin/test", "-e", file.toString());
     }
 
-    private void awaitOutcome(EffectivePriority expected) {
-        await().until(() -> expected.equals(outcomes.get("VI_1")));
+    private void awaitPriority(EffectivePriority expected) {
+        await().until(() -> expected.equals(priorities.get("VI_1")));
     }
 
     private void awaitState(String name, RiseFall.State state) {
@@ -354,10 +285,85 @@ class TrackersTest {
     }
 
     @Test
-    void aCheckCountsWhateverItsTextSays() {
+    void runsCheckScriptThatMentionsForceNewCluster() {
         String check = "exit 1; docker swarm init --force-new-cluster";
-        trackers.apply(config(script("s", "/bin/sh", "-c", check), new TrackerReference("s", 0, false)));
-        awaitOutcome(new EffectivePriority(100, List.of("script s")));
+        trackers.apply(config(script("s", "/bin/sh", "-c", check), unweighted("s")));
+        awaitPriority(new EffectivePriority(100, List.of("script s")));
         assertThat(trackers.contributions("VI_1").getFirst().tracker().detail()).isEqualTo("exit status 1");
+    }
+
+    /** Refers to a tracker without a weight, whose failure puts the instance into FAULT. */
+    private static TrackerReference unweighted(String name) {
+        return weighted(name, 0);
+    }
+
+    private static TrackerReference weighted(String name, int weight) {
+        return new TrackerReference(name, weight, /* reverse= */ false);
+    }
+
+    /** Starts building a script that yields no result during the test. */
+    private static ScriptBuilder endlessScript(String name) {
+        return new ScriptBuilder(name, sh("sleep 600")).timeout(Duration.ofHours(1));
+    }
+
+    /** Builds a script tracker that by default runs often and changes state after a single result. */
+    private static final class ScriptBuilder {
+        private final String name;
+        private final Command command;
+        private Duration interval = Duration.ofMillis(20);
+        private Duration timeout = Duration.ofSeconds(5);
+        private int rise = 1;
+        private int fall = 1;
+        private ScriptConfig.Init initialState = ScriptConfig.Init.UNKNOWN;
+        private Optional<String> user = Optional.empty();
+
+        ScriptBuilder(String name, Command command) {
+            this.name = name;
+            this.command = command;
+        }
+
+        ScriptBuilder interval(Duration value) {
+            interval = value;
+            return this;
+        }
+
+        ScriptBuilder timeout(Duration value) {
+            timeout = value;
+            return this;
+        }
+
+        ScriptBuilder rise(int value) {
+            rise = value;
+            return this;
+        }
+
+        ScriptBuilder fall(int value) {
+            fall = value;
+            return this;
+        }
+
+        ScriptBuilder initialState(ScriptConfig.Init value) {
+            initialState = value;
+            return this;
+        }
+
+        ScriptBuilder user(String value) {
+            user = Optional.of(value);
+            return this;
+        }
+
+        ScriptConfig build() {
+            return ConfigFixtures.script(
+                    name,
+                    command,
+                    interval,
+                    timeout,
+                    rise,
+                    fall,
+                    /* weight= */ 0,
+                    /* reverse= */ false,
+                    initialState,
+                    user);
+        }
     }
 }

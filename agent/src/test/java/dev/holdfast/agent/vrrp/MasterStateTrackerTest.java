@@ -9,18 +9,19 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests when the listener is notified that this host has become, or has stopped being, MASTER of any instance. */
 class MasterStateTrackerTest {
 
-    private final List<String> heard = new ArrayList<>();
-    private final MasterStateTracker mastership = new MasterStateTracker();
+    private final List<String> notifications = new ArrayList<>();
+    private final MasterStateTracker tracker = new MasterStateTracker();
 
-    private void hear(boolean master) {
-        heard.add(master ? "MASTER" : "not MASTER");
+    private void recordNotification(boolean master) {
+        notifications.add(master ? "MASTER" : "not MASTER");
     }
 
     @Test
-    void masterOfAnyInstanceCountsFromTheFirstToTheLast() {
-        mastership.setListener(this::hear);
+    void notifiesOnlyForFirstAndLastMasterInstance() {
+        tracker.setListener(this::recordNotification);
         enter("eth0", VrrpState.BACKUP);
         enter("eth0", VrrpState.MASTER);
         enter("eth1", VrrpState.MASTER);
@@ -29,25 +30,25 @@ class MasterStateTrackerTest {
         enter("eth0", VrrpState.BACKUP);
         enter("eth0", VrrpState.MASTER);
         enter("eth0", VrrpState.INIT);
-        assertThat(heard).containsExactly("not MASTER", "MASTER", "not MASTER", "MASTER", "not MASTER");
+        assertThat(notifications).containsExactly("not MASTER", "MASTER", "not MASTER", "MASTER", "not MASTER");
     }
 
     @Test
-    void aLateFollowerHearsThePresentState() {
+    void sendsCurrentStateToNewListener() {
         enter("eth0", VrrpState.MASTER);
-        mastership.setListener(this::hear);
-        assertThat(heard).containsExactly("MASTER");
+        tracker.setListener(this::recordNotification);
+        assertThat(notifications).containsExactly("MASTER");
     }
 
     @Test
-    void whoNoLongerFollowsHearsNothing() {
-        mastership.setListener(this::hear);
-        mastership.removeListener();
+    void doesNotNotifyRemovedListener() {
+        tracker.setListener(this::recordNotification);
+        tracker.removeListener();
         enter("eth0", VrrpState.MASTER);
-        assertThat(heard).containsExactly("not MASTER");
+        assertThat(notifications).containsExactly("not MASTER");
     }
 
     private void enter(String interfaceName, VrrpState state) {
-        mastership.entered(new RouterId(interfaceName, IpFamily.IPV4, 51, 0), state);
+        tracker.entered(new RouterId(interfaceName, IpFamily.IPV4, 51, 0), state);
     }
 }

@@ -19,7 +19,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A listening TCP or Unix socket and its clients. Opening and closing wait for the loop, so don't do them on it. */
+/**
+ * A listening TCP or Unix domain socket, together with its accepted connections. The constructor and
+ * {@link #close} wait for the {@link NetworkLoop}, so they must not be called on it.
+ */
 public final class Listener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
     private static final int BACKLOG = 64;
@@ -59,7 +62,7 @@ public final class Listener implements AutoCloseable {
         server.pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override
             public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-                // Out of descriptors, most likely. Netty tries again after a second.
+                // The usual cause is a lack of file descriptors. Netty retries after a second.
                 LOG.warn("A connection can't be accepted: {}", NetworkLoop.reason(cause));
             }
         });
@@ -74,8 +77,8 @@ public final class Listener implements AutoCloseable {
     public void close() {
         var _ = server.close().awaitUninterruptibly();
         var _ = clients.close();
-        // The JDK releases a socket only in the selector's next turn. A task that the loop schedules itself runs after
-        // that.
+        // The JDK releases the port only during the next select. A task that is scheduled from within the event loop
+        // runs after that select.
         CompletableFuture<Boolean> released = new CompletableFuture<>();
         NetworkLoop.LOOP.execute(() -> {
             var _ = NetworkLoop.LOOP.schedule(() -> released.complete(true), 1, TimeUnit.MILLISECONDS);

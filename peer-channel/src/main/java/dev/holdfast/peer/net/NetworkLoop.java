@@ -16,28 +16,36 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** The event loop of all connections. VRRP has another. Whatever may block runs on a virtual thread instead. */
+/**
+ * The single Netty event loop for peer, HTTP and control connections, with helpers for its channels. VRRP has a
+ * separate event loop, so that these connections cannot delay adverts. Code that may block must run on a virtual
+ * thread instead.
+ */
 public final class NetworkLoop {
-    /** Lives as long as the process. NIO, because the native transport would copy a shared page for each client. */
+    /**
+     * The event loop, which runs until the process exits. It uses NIO, because the native transport would copy a
+     * shared HTTP response into direct memory for each client.
+     */
     public static final EventLoop LOOP = new MultiThreadIoEventLoopGroup(
                     1, new DefaultThreadFactory("network", true), NioIoHandler.newFactory())
             .next();
 
-    /** No direct memory: the heap's limit covers all buffers, and no pool stays behind after a flood. */
-    private static final ByteBufAllocator HEAP = new PreferHeapByteBufAllocator(new UnpooledByteBufAllocator(false));
+    /** Unpooled heap buffers count towards the heap limit, and leave no pool behind after a connection flood. */
+    private static final ByteBufAllocator HEAP_ALLOCATOR =
+            new PreferHeapByteBufAllocator(new UnpooledByteBufAllocator(false));
 
-    /** The most that one read takes from a socket. */
+    /** The maximum number of bytes in one read from a socket. */
     public static final int READ_BYTES = 8 * 1024;
 
     private NetworkLoop() {}
 
-    /** {@return a handler that prepares each new connection, and then passes it to {@code setUp} on the loop} */
+    /** Returns a handler that configures each new channel's buffers and then passes the channel to {@code setUp}. */
     public static ChannelInitializer<Channel> initializer(Consumer<Channel> setUp) {
         return new ChannelInitializer<>() {
             @Override
             protected void initChannel(Channel channel) {
                 channel.config()
-                        .setAllocator(HEAP)
+                        .setAllocator(HEAP_ALLOCATOR)
                         .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(512, 1024, READ_BYTES));
                 channel.pipeline().addLast(new StrictPause());
                 setUp.accept(channel);
@@ -59,13 +67,13 @@ public final class NetworkLoop {
         }
     }
 
-    /** {@return the message of the first cause, without what Netty wrapped around it} */
+    /** Returns the message of the root cause, without the text that Netty's wrappers add. */
     public static String reason(Throwable failure) {
         Throwable cause = failure.getCause();
         return cause != null ? reason(cause) : Objects.requireNonNullElse(failure.getMessage(), "closed");
     }
 
-    /** Decoders ask for more input even while auto-read is off. Here, off means that nothing is read. */
+    /** Suppresses all reads while auto-read is off. Netty's decoders would otherwise keep requesting input. */
     private static final class StrictPause extends ChannelOutboundHandlerAdapter {
         @Override
         public void read(ChannelHandlerContext context) {
