@@ -18,25 +18,30 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the {@link Reconciler} on a thread of its own, from its creation until it is closed. */
+/** The entry point of Swarm healing: runs the {@link Reconciler} on a background thread until it is closed. */
 public final class SwarmHealer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
-    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(5);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
 
-    /** Most answers come within this time, and then one round sees them all. */
-    private static final Duration MIN_PAUSE = Duration.ofMillis(20);
+    /** Most queries complete within this time, so that a single round handles all their results. */
+    private static final Duration MIN_ROUND_INTERVAL = Duration.ofMillis(20);
 
-    /** Platform threads: a disk that hangs would hold up all virtual ones. */
+    /** Uses platform threads, because a hanging disk would block the carriers of all virtual threads. */
     private final ExecutorService threads = Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name("swarm-healer").factory());
 
-    private final Semaphore wake = new Semaphore(0);
+    private final Semaphore roundRequests = new Semaphore(0);
     private final Reconciler loop;
 
-    /** @param ports gives the ports, for the threads of this healer */
-    public SwarmHealer(Settings settings, Function<Threads, Ports> ports, HealListener listener) {
-        this.loop = new Reconciler(settings, ports.apply(Threads.of(threads)), Gate.ALL, listener, wake::release);
+    /**
+     * Creates the healer and starts its loop.
+     *
+     * @param environmentFactory creates the loop's external dependencies, given this healer's thread pool
+     */
+    public SwarmHealer(Settings settings, Function<Threads, Ports> environmentFactory, HealListener listener) {
+        this.loop = new Reconciler(
+                settings, environmentFactory.apply(Threads.of(threads)), Gate.ALL, listener, roundRequests::release);
         threads.execute(this::run);
     }
 
@@ -44,19 +49,19 @@ public final class SwarmHealer implements AutoCloseable {
         return loop;
     }
 
-    /** Passes the engine's events on to the loop. */
+    /** Forwards Docker's events to the reconciler until this healer is closed. */
     public void follow(EngineEvents events) {
-        threads.execute(() -> events.follow(change ->
-                loop.tell(new Observation.Changed(change, HealClock.system().moment()))));
+        threads.execute(() -> events.follow(type ->
+                loop.tell(new Observation.Changed(type, HealClock.system().moment()))));
     }
 
     private void run() {
         try {
             while (!threads.isShutdown()) {
-                Duration pause = step();
-                Thread.sleep(MIN_PAUSE);
-                if (wake.tryAcquire(pause.minus(MIN_PAUSE).toNanos(), TimeUnit.NANOSECONDS)) {
-                    wake.drainPermits();
+                Duration delay = runRound();
+                Thread.sleep(MIN_ROUND_INTERVAL);
+                if (roundRequests.tryAcquire(delay.minus(MIN_ROUND_INTERVAL).toNanos(), TimeUnit.NANOSECONDS)) {
+                    roundRequests.drainPermits();
                 }
             }
         } catch (InterruptedException e) {
@@ -64,18 +69,18 @@ public final class SwarmHealer implements AutoCloseable {
         }
     }
 
-    private Duration step() {
+    private Duration runRound() {
         try {
             return loop.step();
         } catch (RuntimeException e) {
             if (!threads.isShutdown()) {
                 LOG.error("Swarm: a round failed; trying again", e);
             }
-            return PAUSE_AFTER_FAILURE;
+            return RETRY_DELAY;
         }
     }
 
-    /** Interrupts all work, and waits up to a second for it. A call that the engine has received is not undone. */
+    /** Interrupts all work and waits up to a second for it. A request that Docker has received is not undone. */
     @Override
     public void close() {
         threads.shutdownNow();

@@ -1,5 +1,6 @@
 /**
- * Runs the healing of a Docker Swarm. Its decisions are in {@code swarm-core}.
+ * Heals a Docker Swarm that has lost its quorum. This module does the I/O; the decisions are made by the pure
+ * code in {@code swarm-core}. Start at {@link dev.holdfast.swarm.SwarmHealer}.
  */
 @NullMarked
 package dev.holdfast.swarm;

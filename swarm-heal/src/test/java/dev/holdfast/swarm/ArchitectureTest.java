@@ -18,6 +18,7 @@ import dev.holdfast.swarm.core.config.HealMode;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
 
+/** Enforces the structure of swarm-heal: which classes may use docker-java, write files and change Docker. */
 class ArchitectureTest {
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
@@ -25,12 +26,12 @@ class ArchitectureTest {
             .importPackages("dev.holdfast.swarm");
 
     @Test
-    void packagesHaveNoCycles() {
+    void hasNoPackageCycles() {
         slices().matching("dev.holdfast.(**)").should().beFreeOfCycles().check(CLASSES);
     }
 
     @Test
-    void onlyTheAdapterKnowsDockerJava() {
+    void usesDockerJavaOnlyInDockerPackage() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("dev.holdfast.swarm.docker..")
@@ -41,7 +42,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheStateFolderWritesState() {
+    void writesFilesOnlyThroughStateFolder() {
         noClasses()
                 .that()
                 .haveNameNotMatching(".*\\.StateFolder(\\$.*)?")
@@ -52,7 +53,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void healingKnowsNothingOfVrrp() {
+    void doesNotDependOnVrrpAgentOrNetty() {
         noClasses()
                 .should()
                 .dependOnClassesThat()
@@ -61,7 +62,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheExecutorChangesDocker() {
+    void changesDockerOnlyFromExecutorAndPinWatchdog() {
         noClasses()
                 .that()
                 .haveNameNotMatching(".*\\.loop\\.(Executor|PinWatchdog)")
@@ -71,7 +72,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void untypedJsonStaysInTheAdapterAndTheCodecs() {
+    void usesUntypedJsonOnlyInDockerPackageAndCodecs() {
         noClasses()
                 .that()
                 .haveNameNotMatching(".*\\.docker\\..*|.*Codec")
@@ -82,7 +83,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void observeIsLeftToTheGate() {
+    void checksObservePolicyOnlyInSwarmCore() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("..core..")
@@ -92,7 +93,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void theTopPackageHoldsOnlyTheEntryPoint() {
+    void keepsOnlyEntryPointInRootPackage() {
         classes()
                 .that()
                 .resideInAPackage("dev.holdfast.swarm")

@@ -4,13 +4,15 @@ import dev.holdfast.swarm.host.HealClock;
 import java.time.Duration;
 import java.time.Instant;
 
-/** Time that moves only when told. */
+/**
+ * A clock for tests. Time advances only through {@link #advance} and {@link #sleep}, which returns immediately.
+ */
 public final class FakeClock implements HealClock {
 
-    /** Near the end of the range, so that every test crosses the overflow sooner or later. */
+    /** Starts just below the maximum, so that tests exercise the overflow of the monotonic clock. */
     private long nanos = Long.MAX_VALUE - Duration.ofSeconds(7).toNanos();
 
-    /** What other threads do meanwhile. */
+    /** Runs on every sleep, to simulate what other threads would do in that time. */
     public Runnable whileAsleep = () -> {};
 
     private Instant wall = Instant.parse("2026-03-01T12:00:00Z");
@@ -26,19 +28,19 @@ public final class FakeClock implements HealClock {
     }
 
     @Override
-    public void sleep(long howLong) {
-        advance(Duration.ofNanos(howLong));
+    public void sleep(long sleepNanos) {
+        advance(Duration.ofNanos(sleepNanos));
         whileAsleep.run();
     }
 
-    /** Lets time pass. */
-    public synchronized void advance(Duration by) {
-        nanos += by.toNanos();
-        wall = wall.plus(by);
+    /** Advances both the monotonic clock and the wall clock. */
+    public synchronized void advance(Duration duration) {
+        nanos += duration.toNanos();
+        wall = wall.plus(duration);
     }
 
-    /** Sets the wall clock. */
-    public synchronized void setWall(Instant to) {
-        wall = to;
+    /** Sets the wall clock without affecting the monotonic clock. */
+    public synchronized void setWall(Instant time) {
+        wall = time;
     }
 }

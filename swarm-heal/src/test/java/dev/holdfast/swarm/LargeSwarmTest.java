@@ -27,10 +27,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** From the engine's answers through the status and the state files to the force, with 5,000 running tasks. */
+/**
+ * Tests that healing works with 5,000 running tasks. A stub HTTP server plays Docker, so the test covers JSON
+ * parsing, the state files and the decision to force a new cluster. All tasks run on manager m2, which is then
+ * lost.
+ */
 @Timeout(120)
 class LargeSwarmTest {
-    private static final int RUNNING = 5_000;
+    private static final int RUNNING_TASKS = 5_000;
 
     private static final String TASK = """
             {"ID":"%025d","ServiceID":"%025d","Slot":%d,"NodeID":"m2","DesiredState":"%s","Version":{"Index":7},"Labels":{},
@@ -64,41 +68,44 @@ class LargeSwarmTest {
             2,          5
             5000,       1
             """)
-    void aServiceThatIsDownIsHealedWithoutPatience(int services, int history, @TempDir Path state) {
-        serve("/services", services, i -> """
-            {"ID":"%025d","Spec":{"Name":"shop_%1$d","Mode":{"Replicated":{"Replicas":%d}},"TaskTemplate":{"ContainerSpec":{"Image":"web:1"}}}}""".formatted(i, RUNNING / services));
-        serve("/tasks", RUNNING * history, i -> task(i, services));
-        serve("/containers/json", 1, CONTAINER::formatted);
-        Rig rig = new Rig(StateFolder.in(state));
-        var engine = new DockerServiceGateway(new EngineClient(
+    void healsPromptlyWhenServicesAreDown(int services, int tasksPerSlot, @TempDir Path stateDirectory) {
+        serveJsonArray("/services", services, i -> """
+            {"ID":"%025d","Spec":{"Name":"shop_%1$d","Mode":{"Replicated":{"Replicas":%d}},"TaskTemplate":{"ContainerSpec":{"Image":"web:1"}}}}""".formatted(i, RUNNING_TASKS / services));
+        serveJsonArray("/tasks", RUNNING_TASKS * tasksPerSlot, i -> task(i, services));
+        serveJsonArray("/containers/json", 1, CONTAINER::formatted);
+        Rig fixture = new Rig(StateFolder.in(stateDirectory));
+        var docker = new DockerServiceGateway(new EngineClient(
                 URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
-        rig.methods.put("services", _ -> engine.services());
-        rig.methods.put("tasks", _ -> engine.tasks());
-        rig.methods.put("containers", _ -> engine.containers());
-        World before = rig.restart().run(1).loop.world();
+        fixture.methods.put("services", _ -> docker.services());
+        fixture.methods.put("tasks", _ -> docker.tasks());
+        fixture.methods.put("containers", _ -> docker.containers());
+        World beforeLoss = fixture.restart().run(1).loop.world();
 
-        // A new agent knows only what the files say.
+        // Without a leader Docker lists no tasks, so the restarted agent must rely on its state files.
         server.removeContext("/tasks");
         server.removeContext("/services");
-        World world = rig.restart().loseLeader().run(10).loop.world();
-        Outage during = Outage.of(world, world.now());
-        rig.run(50);
+        World world = fixture.restart().loseLeader().run(10).loop.world();
+        Outage outage = Outage.of(world, world.now());
+        fixture.run(50);
 
-        assertThat(rig.forced).as("%s", rig.heard).hasSize(1);
-        assertThat(ServiceHealth.of(before).orElseThrow().missing()).isEmpty();
-        assertThat(during.missing()).hasSize(services - 1);
-        assertThat(during.text()).hasSizeLessThan(4_000);
+        assertThat(fixture.forced).as("%s", fixture.heard).hasSize(1);
+        assertThat(ServiceHealth.of(beforeLoss).orElseThrow().missing()).isEmpty();
+        assertThat(outage.missing()).hasSize(services - 1);
+        assertThat(outage.text()).hasSizeLessThan(4_000);
     }
 
+    /** Returns a task's JSON. The first 5,000 tasks are running; the rest are their failed predecessors. */
     private static String task(int number, int services) {
-        int age = number / RUNNING;
-        int slot = number % RUNNING / services + 1;
-        return age == 0
-                ? TASK.formatted(number, number % services, slot, "running", 9, "running", "")
-                : TASK.formatted(number, number % services, slot, "shutdown", 9 - age, "failed", "non-zero exit (1)");
+        int age = number / RUNNING_TASKS;
+        int slot = number % RUNNING_TASKS / services + 1;
+        int dayOfMonth = 9 - age;
+        if (age == 0) {
+            return TASK.formatted(number, number % services, slot, "running", dayOfMonth, "running", "");
+        }
+        return TASK.formatted(number, number % services, slot, "shutdown", dayOfMonth, "failed", "non-zero exit (1)");
     }
 
-    private void serve(String path, int count, IntFunction<String> element) {
+    private void serveJsonArray(String path, int count, IntFunction<String> element) {
         server.createContext(path, (HttpExchange exchange) -> {
             exchange.sendResponseHeaders(200, 0);
             try (Writer out = new OutputStreamWriter(exchange.getResponseBody(), StandardCharsets.UTF_8)) {

@@ -8,24 +8,24 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A disk for simulations. */
+/** A {@link StateFolder} that keeps its files in memory, for tests and the simulation. */
 public final class MemoryFiles implements StateFolder {
 
     private final Map<String, ByteArrayOutputStream> files = new HashMap<>();
     private final Sync sync;
 
-    /** A fast one. */
+    /** Creates a folder whose writes succeed immediately. */
     public MemoryFiles() {
         this(() -> {});
     }
 
-    /** Something that the disk does, or why it does not. */
+    /** Stands in for {@code fsync}. Tests use it to count, delay or fail writes. */
     @FunctionalInterface
     public interface Sync {
         void run() throws IOException;
     }
 
-    /** @param sync waits until what was written is on the disk */
+    /** Creates a folder that calls {@code sync} after each write. */
     public MemoryFiles(Sync sync) {
         this.sync = sync;
     }

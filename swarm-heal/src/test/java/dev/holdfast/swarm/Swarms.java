@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Test data: managers m1, m2, ... at 10.0.0.1, 10.0.0.2, ...; this node is m1. */
+/**
+ * Canned Docker API replies for tests. The managers are m1, m2, ... on host1, host2, ... at 10.0.0.1, 10.0.0.2,
+ * ...; the local node is m1.
+ */
 public final class Swarms {
 
     public static final String NO_LEADER_MESSAGE =
@@ -35,7 +38,7 @@ public final class Swarms {
         return new Manager("m" + number, "host" + number, endpoint(number), "reachable", leader);
     }
 
-    /** m1 to m{@code count}; the one with number {@code leader} leads. */
+    /** Returns the managers m1 to m{@code count}, of which number {@code leader} is the leader. */
     public static List<Manager> managers(int count, int leader) {
         List<Manager> managers = new ArrayList<>();
         for (int i = 1; i <= count; i++) {
@@ -44,68 +47,37 @@ public final class Swarms {
         return managers;
     }
 
-    /** The same as nodes, which is how a leader lists them. */
+    /** Returns the managers as ready nodes, as {@code docker node ls} lists them. */
     public static List<SwarmNode> nodes(List<Manager> managers) {
         return managers.stream()
-                .map(m -> new SwarmNode(
-                        m.id(), m.hostname(), "manager", "active", "ready", "", 10, Set.of(), m, SwarmNode.Traits.NONE))
-                .toList();
-    }
-
-    public static EngineInfo engine(String state, boolean control, List<Manager> remotes) {
-        return new EngineInfo(state, control, "m1", "10.0.0.1", "", remotes, null);
-    }
-
-    public static EngineReplies hasLeader(int count, int leader) {
-        return hasLeader(count, leader, 10);
-    }
-
-    /** The same with raft's index of the latest change. */
-    public static EngineReplies hasLeader(int count, int leader, long index) {
-        EngineInfo info = new EngineInfo("active", true, "m1", "10.0.0.1", "", managers(count, 0), CLUSTER);
-        List<SwarmNode> nodes = managers(count, leader).stream()
-                .map(m -> new SwarmNode(
-                        m.id(),
-                        m.hostname(),
+                .map(manager -> new SwarmNode(
+                        manager.id(),
+                        manager.hostname(),
                         "manager",
                         "active",
                         "ready",
                         "",
-                        index,
+                        10,
                         Set.of(),
-                        m,
+                        manager,
                         SwarmNode.Traits.NONE))
                 .toList();
-        return new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes));
     }
 
-    /** What this observation shows, as the engine of m{@code number} would show it. */
-    public static EngineReplies at(int number, EngineReplies seen) {
-        return seen.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)
-                        && !info.nodeId().isEmpty()
-                ? new EngineReplies(
-                        new ApiReply.Ok<>(new EngineInfo(
-                                info.localNodeState(),
-                                info.controlAvailable(),
-                                "m" + number,
-                                "10.0.0." + number,
-                                info.error(),
-                                info.remoteManagers(),
-                                info.cluster())),
-                        seen.nodes())
-                : seen;
+    public static EngineInfo engine(String state, boolean controlAvailable, List<Manager> remoteManagers) {
+        return new EngineInfo(state, controlAvailable, "m1", "10.0.0.1", "", remoteManagers, null);
     }
 
+    /** Returns the replies in a healthy Swarm of {@code count} managers, led by manager number {@code leader}. */
+    public static EngineReplies hasLeader(int count, int leader) {
+        EngineInfo info = new EngineInfo("active", true, "m1", "10.0.0.1", "", managers(count, 0), CLUSTER);
+        return new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes(managers(count, leader))));
+    }
+
+    /** Returns the replies in a Swarm of {@code count} managers that has lost its quorum. */
     public static EngineReplies noLeader(int count) {
         return new EngineReplies(
                 new ApiReply.Ok<>(engine("active", true, managers(count, 0))),
-                new ApiReply.Refused<>(500, NO_LEADER_MESSAGE));
-    }
-
-    /** As after a start of the engine that was followed by no leader. */
-    public static EngineReplies booting(int count) {
-        return new EngineReplies(
-                new ApiReply.Ok<>(engine("pending", true, managers(count, 0))),
                 new ApiReply.Refused<>(500, NO_LEADER_MESSAGE));
     }
 
@@ -113,13 +85,14 @@ public final class Swarms {
         return new EngineReplies(new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "dead"), new ApiReply.NotAsked<>());
     }
 
+    /** Returns the replies during an election, when listing the nodes times out. */
     public static EngineReplies electing(int count) {
         return new EngineReplies(
                 new ApiReply.Ok<>(engine("active", true, managers(count, 0))),
                 new ApiReply.Refused<>(500, "rpc error: code = DeadlineExceeded desc = context deadline exceeded"));
     }
 
-    /** A manager that answered at that time, as it always had. */
+    /** Returns the replies of a daemon that is not part of a Swarm. */
     public static EngineReplies inactive() {
         return new EngineReplies(
                 new ApiReply.Ok<>(new EngineInfo("inactive", false, "", "", "", List.of(), null)),

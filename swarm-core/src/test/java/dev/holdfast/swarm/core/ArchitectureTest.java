@@ -14,29 +14,35 @@ import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Call;
 import java.time.Instant;
+import java.util.List;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/** Enforces that swarm-core stays pure (no I/O, clock, threads or libraries) and keeps its internal structure. */
 class ArchitectureTest {
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages("dev.holdfast.swarm.core");
 
+    private static final List<String> ALLOWED_TYPES = List.of(
+            "dev\\.holdfast\\.swarm\\.core\\..*", "org\\.jspecify\\..*",
+            "java\\.(lang|math|time|time\\.temporal)\\.[^.]*", "java\\.util(\\.(function|stream|regex))?\\.[^.]*",
+            "java\\.net\\.(Inet.*Address|URI)", "\\w+"); // primitives
+
     @Test
-    void packagesHaveNoCycles() {
+    void hasNoPackageCycles() {
         slices().matching("dev.holdfast.(**)").should().beFreeOfCycles().check(CLASSES);
     }
 
     @Test
-    void usesOnlyTheValuesOfTheJdk() {
+    void dependsOnlyOnJdkValueTypes() {
         classes()
                 .should()
                 .onlyDependOnClassesThat()
-                .haveNameMatching(
-                        "\\[*L?(dev\\.holdfast\\.swarm\\.core\\..*|org\\.jspecify\\..*|java\\.(lang|time|math|util(\\.(function|stream|regex))?|time\\.temporal)\\.[^.]*|java\\.net\\.(Inet.*Address|URI)|\\w+);?")
+                .haveNameMatching("\\[*L?(" + String.join("|", ALLOWED_TYPES) + ");?") // also matches arrays of them
                 .check(CLASSES);
     }
 
@@ -52,7 +58,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheGateKnowsObserve() {
+    void checksObservePolicyOnlyInGate() {
         noClasses()
                 .that()
                 .doNotBelongToAnyOf(Gate.class, HealMode.class)
@@ -63,7 +69,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void everyCallHasItsRowInTheTableOfActions() {
+    void definesAnActionForEveryOperation() {
         assertThat(Stream.of(Action.values()).<Class<?>>map(Action::callType))
                 .containsExactlyInAnyOrder(Call.class.getPermittedSubclasses());
     }

@@ -23,8 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records calls and decisions in {@value #FILE}: for operators, and so that limits and procedures outlive the process. A call is on disk
- * before it is made. A line torn by a crash is skipped. Thread-safe.
+ * The healer's write-ahead log, {@value #FILE}. Every operation is on disk before it is executed, so that rate
+ * limits and multi-step procedures survive a crash. A line that a crash has truncated is skipped on reading.
+ *
+ * <p>The journal also holds <em>notes</em>: decisions and events that are only of interest to operators. Notes
+ * are buffered and may be lost. Thread-safe.
  */
 public final class Journal {
 
@@ -32,19 +35,19 @@ public final class Journal {
     public static final String FILE = "heal-journal.jsonl";
 
     private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
-    private static final String OLDER_FILE = FILE + ".1";
-    private static final int ROTATE_AT = 1 << 20;
+    private static final String ROTATED_FILE = FILE + ".1";
+    private static final int MAX_FILE_BYTES = 1 << 20;
 
-    /** More are dropped while the disk hangs. They are in the log. */
-    private static final int MAX_NOTES = 200;
+    /** Further notes are dropped while the disk hangs. They still appear in the log. */
+    private static final int MAX_PENDING_NOTES = 200;
 
-    /** An action and how it ended, to be counted. */
+    /** The key by which ended operations are counted for metrics. */
     public record Outcome(Action action, Result result) {}
 
     private final StateFolder folder;
     private final HealClock clock;
-    private final Consumer<History.Entry> recorded;
-    private final BlockingQueue<String> notes = new LinkedBlockingQueue<>(MAX_NOTES);
+    private final Consumer<History.Entry> entryListener;
+    private final BlockingQueue<String> notes = new LinkedBlockingQueue<>(MAX_PENDING_NOTES);
     private final Map<Outcome, Long> counts = new ConcurrentHashMap<>();
 
     /** Null until the files are read. */
@@ -52,29 +55,36 @@ public final class Journal {
 
     private boolean writeFailed;
 
-    /** @param recorded gets each form of each call, except those that {@link #load} returns */
-    public Journal(StateFolder folder, HealClock clock, Consumer<History.Entry> recorded) {
+    /**
+     * Creates a journal without reading it yet.
+     *
+     * @param entryListener receives every new or updated entry, except the entries that {@link #load} returns
+     */
+    public Journal(StateFolder folder, HealClock clock, Consumer<History.Entry> entryListener) {
         this.folder = folder;
         this.clock = clock;
-        this.recorded = recorded;
+        this.entryListener = entryListener;
     }
 
-    /** {@return the calls of earlier runs} It writes nothing. If the files can't be read, {@link #check} reports that and tries again. */
+    /**
+     * Reads the operations of earlier runs. If the files are unreadable, returns an empty history; {@link #check}
+     * then reports the error and retries.
+     */
     public synchronized History load() {
         try {
-            history = read();
+            history = readHistory();
             return history;
         } catch (IOException _) {
             return History.EMPTY;
         }
     }
 
-    /** {@return whether a call could be recorded now} It reads the calls of earlier runs if {@link #load} has not. */
+    /** Checks whether an operation could be recorded now. Also reads the journal if {@link #load} has not. */
     public synchronized Storage check() {
         try {
             if (history == null) {
-                history = read();
-                history.entries().forEach(recorded);
+                history = readHistory();
+                history.entries().forEach(entryListener);
             }
             if (!folder.reserve(FILE)) {
                 return new Storage(Storage.State.ON_RESERVE, folder.pathOf("") + " is on a full disk");
@@ -89,34 +99,40 @@ public final class Journal {
         }
     }
 
-    private History read() throws IOException {
-        History all = History.EMPTY;
-        for (History.Entry entry : JournalCodec.calls(text(), clock.moment()).toList()) {
-            all = all.with(entry);
+    private History readHistory() throws IOException {
+        History loaded = History.EMPTY;
+        for (History.Entry entry :
+                JournalCodec.calls(readText(), clock.moment()).toList()) {
+            loaded = loaded.with(entry);
         }
-        return all;
+        return loaded;
     }
 
-    /** Records that a call is about to be made. After an exception it must not be. */
+    /**
+     * Records that an operation is about to be executed.
+     *
+     * @throws IOException if the write fails, in which case the operation must not be executed
+     */
     public synchronized History.Entry begin(long id, Plan.Act act) throws IOException {
         writeNotes();
         write(JournalCodec.call(History.Entry.begin(id, act, clock.moment())));
+        // The entry in memory starts after the write, so that query results from during a slow write count as stale.
         return publish(History.Entry.begin(id, act, clock.moment()));
     }
 
-    /** Records that its arguments have changed meanwhile. */
+    /** Records that the arguments of an operation have changed since {@link #begin}. */
     public synchronized History.Entry amend(History.Entry entry, Plan.Act act) throws IOException {
         History.Entry amended = History.Entry.begin(entry.id(), act, entry.begun());
         write(JournalCodec.amended(amended));
         return publish(amended);
     }
 
-    /** Records and logs how it ended. */
-    public synchronized History.Entry end(History.Entry entry, Result result, String answer) {
-        return finish(entry.end(result, answer, clock.moment()));
+    /** Records and logs the result of an operation. */
+    public synchronized History.Entry end(History.Entry entry, Result result, String message) {
+        return finish(entry.end(result, message, clock.moment()));
     }
 
-    /** Records, once, that a call has worked whose end no agent saw. It keeps its time. */
+    /** Records that an operation with an unknown result has in fact succeeded. Idempotent; keeps the entry's time. */
     public synchronized void confirm(History.Entry entry) {
         if (history != null && history.entries().contains(entry)) {
             finish(entry.end(Result.SUCCESS, "the agent stopped meanwhile, but the call has worked", entry.ended()));
@@ -125,15 +141,15 @@ public final class Journal {
 
     private History.Entry finish(History.Entry ended) {
         Result result = ended.result();
-        String answer = ended.answer();
+        String message = ended.answer();
         String action = ended.action().label();
         counts.merge(new Outcome(ended.action(), result), 1L, Long::sum);
         switch (result) {
-            case SUCCESS -> LOG.warn("Swarm: {}: {}", action, answer);
-            case FAILURE -> LOG.error("Swarm: {} failed: {}", action, answer);
-            default -> LOG.info("Swarm: {} {}: {}", action, result.label(), answer);
+            case SUCCESS -> LOG.warn("Swarm: {}: {}", action, message);
+            case FAILURE -> LOG.error("Swarm: {} failed: {}", action, message);
+            default -> LOG.info("Swarm: {} {}: {}", action, result.label(), message);
         }
-        // An interrupted thread can't write.
+        // The interrupt flag is cleared for the write, because file channels fail on an interrupted thread.
         boolean interrupted = Thread.interrupted();
         try {
             write(JournalCodec.call(ended));
@@ -149,7 +165,7 @@ public final class Journal {
 
     private History.Entry publish(History.Entry entry) {
         history = history == null ? null : history.with(entry);
-        recorded.accept(entry);
+        entryListener.accept(entry);
         return entry;
     }
 
@@ -159,12 +175,12 @@ public final class Journal {
         writeFailed = false;
     }
 
-    /** Notes a plan that differs from the one before. Never blocks. */
+    /** Queues a note that a rule's plan has changed. Never blocks. */
     public void decision(Rules rule, Plan plan, @Nullable SwarmState state) {
         var _ = notes.offer(JournalCodec.decision(clock.now(), rule, plan, state));
     }
 
-    /** Notes and logs something else, such as an operator's command. Never blocks. */
+    /** Logs an event, such as an operator's command, and queues a note of it. Never blocks. */
     public void note(String event, String detail) {
         LOG.warn("Swarm: {}", detail);
         var _ = notes.offer(JournalCodec.note(clock.now(), event, detail));
@@ -174,57 +190,57 @@ public final class Journal {
         return !notes.isEmpty();
     }
 
-    /** Writes the notes. On a full disk they are dropped: the reserve is for calls. */
+    /** Writes the queued notes. On a full disk they are dropped, because the reserved space is for operations. */
     public synchronized void writeNotes() {
         try {
-            // In one write, because an urgent call may be waiting.
+            // All notes go in one write, because an urgent operation may be waiting for the lock.
             List<String> lines = new ArrayList<>();
             if (notes.drainTo(lines) > 0) {
                 folder.append(FILE, String.join("\n", lines));
             }
-            rotateIfLong();
+            rotateIfFull();
         } catch (IOException e) {
             writeFailed = true;
         }
     }
 
-    /** The new file begins with the calls that still count, so that notes never push them out. */
-    private void rotateIfLong() throws IOException {
-        if (history != null && folder.size(FILE) >= ROTATE_AT) {
+    /** Rotates the file. The new file starts with the retained entries, so that notes never displace them. */
+    private void rotateIfFull() throws IOException {
+        if (history != null && folder.size(FILE) >= MAX_FILE_BYTES) {
             List<String> kept = new ArrayList<>();
-            int room = ROTATE_AT / 2;
+            int remainingBytes = MAX_FILE_BYTES / 2;
             for (History.Entry entry : history.entries().reversed()) {
                 String line = JournalCodec.call(entry);
-                room -= line.length();
-                if (room > 0) {
+                remainingBytes -= line.length();
+                if (remainingBytes > 0) {
                     kept.addFirst(line);
                 }
             }
-            folder.rename(FILE, OLDER_FILE);
+            folder.rename(FILE, ROTATED_FILE);
             folder.append(FILE, String.join("\n", kept));
         }
     }
 
-    /** {@return the calls of this process} */
+    /** Returns how many operations have ended since this process started, by action and result. */
     public Map<Outcome, Long> counts() {
         return Map.copyOf(counts);
     }
 
     /**
-     * {@return the latest lines, oldest first}
+     * Returns the last {@code count} lines, oldest first.
      *
      * @throws IOException if a file exists but cannot be read
      */
     public synchronized List<String> tail(int count) throws IOException {
         writeNotes();
-        List<String> all = JournalCodec.lines(text()).distinct().toList();
-        return List.copyOf(all.subList(Math.max(0, all.size() - count), all.size()));
+        List<String> lines = JournalCodec.lines(readText()).distinct().toList();
+        return List.copyOf(lines.subList(Math.max(0, lines.size() - count), lines.size()));
     }
 
-    /** Decoded leniently: a torn line may end within a character. */
-    private String text() throws IOException {
+    /** Reads both files. Invalid UTF-8 is tolerated, because a truncated line may end within a character. */
+    private String readText() throws IOException {
         StringBuilder text = new StringBuilder();
-        for (String file : List.of(OLDER_FILE, FILE)) {
+        for (String file : List.of(ROTATED_FILE, FILE)) {
             byte[] content = folder.read(file);
             text.append(content == null ? "" : new String(content, StandardCharsets.UTF_8))
                     .append('\n');

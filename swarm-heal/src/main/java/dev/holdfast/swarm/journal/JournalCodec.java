@@ -22,23 +22,26 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The lines of the journal: one JSON object each. A call has a line before it and one after it, and each holds the whole call. */
+/**
+ * Encodes and decodes the lines of the {@link Journal}, one JSON object per line. An operation has one line from
+ * before its execution and one from after. Each contains the whole operation, so either is enough to restore it.
+ */
 final class JournalCodec {
 
     /** Also splits at the start of an entry, in case the line before was cut short. */
     private static final Pattern SEPARATOR = Pattern.compile("\\n|(?=\\{\"at\":\"[^\"]*\",\"event\":)");
 
-    /** Longer than any limit, and short enough not to overflow. */
+    /** Caps the age of an entry: far beyond any rate limit, yet small enough not to overflow in nanoseconds. */
     private static final Duration MAX_AGE = Duration.ofDays(3650);
 
     private JournalCodec() {}
 
     static String note(Instant at, String event, String detail) {
-        return line(at, event).put("detail", detail).toString();
+        return newLine(at, event).put("detail", detail).toString();
     }
 
     static String decision(Instant at, Rules rule, Plan plan, @Nullable SwarmState state) {
-        return line(at, "decision")
+        return newLine(at, "decision")
                 .put("rule", rule.label())
                 .put("state", state == null ? "unknown" : state.name())
                 .put("decision", plan.kind())
@@ -48,48 +51,54 @@ final class JournalCodec {
     }
 
     static String call(History.Entry entry) {
-        return object(entry).toString();
+        return toJson(entry).toString();
     }
 
-    /** It has an event of its own, so that whoever counts calls does not count it. */
+    /** An amendment has its own event name, so that tools that count operations do not count it as another one. */
     static String amended(History.Entry entry) {
-        return object(entry).put("event", "amended").toString();
+        return toJson(entry).put("event", "amended").toString();
     }
 
-    private static ObjectNode object(History.Entry entry) {
-        boolean begins = entry.result() == Result.RUNNING;
-        boolean force = entry.action() == Action.FORCE;
-        ObjectNode line = line(
-                        entry.ended().wall(), begins ? (force ? "attempt" : "before") : (force ? "result" : "after"))
+    private static ObjectNode toJson(History.Entry entry) {
+        boolean running = entry.result() == Result.RUNNING;
+        ObjectNode line = newLine(entry.ended().wall(), eventName(entry.action(), running))
                 .put("id", HexFormat.of().toHexDigits(entry.id()))
                 .put("action", entry.action().label())
                 .put("subject", entry.act().subject())
                 .put("reason", entry.act().reasonLabel());
-        if (!begins) {
+        if (!running) {
             line.put("result", entry.result().label())
                     .put("begun", entry.begun().wall().toString());
         }
-        return line.put("detail", begins ? entry.act().explanation() : entry.answer())
+        return line.put("detail", running ? entry.act().explanation() : entry.answer())
                 .set("call", StateFolder.JSON.valueToTree(entry.call()));
     }
 
-    private static ObjectNode line(Instant at, String event) {
+    private static String eventName(Action action, boolean running) {
+        if (action == Action.FORCE) {
+            return running ? "attempt" : "result";
+        }
+        return running ? "before" : "after";
+    }
+
+    private static ObjectNode newLine(Instant at, String event) {
         return StateFolder.JSON.createObjectNode().put("at", at.toString()).put("event", event);
     }
 
-    /** {@return the lines that are whole} */
+    /** Returns the lines that are complete JSON objects. */
     static Stream<String> lines(String text) {
-        return objects(text).map(ObjectNode::toString);
+        return parseLines(text).map(ObjectNode::toString);
     }
 
-    /** {@return a form of a call for each of its lines} */
+    /** Returns an entry for each line that describes an operation. Notes and invalid lines are skipped. */
     static Stream<History.Entry> calls(String text, Moment now) {
-        Instant newest =
-                objects(text).map(JournalCodec::time).reduce(now.wall(), BinaryOperator.maxBy(Instant::compareTo));
-        return objects(text).flatMap(line -> Stream.ofNullable(entry(line, now, newest)));
+        Instant newest = parseLines(text)
+                .map(JournalCodec::parseTime)
+                .reduce(now.wall(), BinaryOperator.maxBy(Instant::compareTo));
+        return parseLines(text).flatMap(line -> Stream.ofNullable(decodeEntry(line, now, newest)));
     }
 
-    private static Instant time(ObjectNode line) {
+    private static Instant parseTime(ObjectNode line) {
         try {
             return Instant.parse(line.path("at").asText());
         } catch (DateTimeException _) {
@@ -97,7 +106,7 @@ final class JournalCodec {
         }
     }
 
-    private static Stream<ObjectNode> objects(String text) {
+    private static Stream<ObjectNode> parseLines(String text) {
         return SEPARATOR.splitAsStream(text).flatMap(line -> {
             try {
                 return StateFolder.JSON.readTree(line) instanceof ObjectNode object
@@ -109,7 +118,7 @@ final class JournalCodec {
         });
     }
 
-    private static History.@Nullable Entry entry(ObjectNode line, Moment now, Instant newest) {
+    private static History.@Nullable Entry decodeEntry(ObjectNode line, Moment now, Instant newest) {
         Action action = LabelledEnum.parse(Action.class, line.path("action").asText());
         Reason reason = action == null
                 ? null
@@ -123,8 +132,8 @@ final class JournalCodec {
             return new History.Entry(
                     HexFormat.fromHexDigitsToLong(line.path("id").asText()),
                     new Plan.Act(StateFolder.JSON.treeToValue(line.path("call"), action.callType()), reason, ""),
-                    moment(line.path("begun").asText(at), now, newest),
-                    moment(at, now, newest),
+                    toTimestamp(line.path("begun").asText(at), now, newest),
+                    toTimestamp(at, now, newest),
                     result == null || result == Result.RUNNING ? Result.UNKNOWN : result,
                     result == null
                             ? "the agent stopped meanwhile"
@@ -134,10 +143,14 @@ final class JournalCodec {
         }
     }
 
-    /** A line from the future, because the wall clock was set back, is as old as the newest line proves. */
-    private static Moment moment(String at, Moment now, Instant newest) {
+    /**
+     * Maps a wall-clock time to the monotonic clock. If the time is in the future because the clock was set back,
+     * its age is measured from the journal's newest line instead, which gives a lower bound.
+     */
+    private static Moment toTimestamp(String at, Moment now, Instant newest) {
         Instant wall = Instant.parse(at);
-        long age = TimeUnit.NANOSECONDS.convert(Duration.between(wall, wall.isAfter(now.wall()) ? newest : now.wall()));
-        return new Moment(now.nanos() - Math.clamp(age, 0, MAX_AGE.toNanos()), wall);
+        long ageNanos =
+                TimeUnit.NANOSECONDS.convert(Duration.between(wall, wall.isAfter(now.wall()) ? newest : now.wall()));
+        return new Moment(now.nanos() - Math.clamp(ageNanos, 0, MAX_AGE.toNanos()), wall);
     }
 }

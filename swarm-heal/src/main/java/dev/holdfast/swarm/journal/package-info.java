@@ -1,4 +1,7 @@
-/** The record on disk of what was decided and done. */
+/**
+ * The healer's write-ahead log. It lets the agent resume after a crash, and shows operators what was decided and
+ * done. Start at {@link dev.holdfast.swarm.journal.Journal}.
+ */
 @NullMarked
 package dev.holdfast.swarm.journal;
 

@@ -7,45 +7,48 @@ import dev.holdfast.swarm.sense.Ports;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Holds the latest {@link World}. Thread-safe. */
+/**
+ * The thread-safe holder of the latest {@link World}, the immutable snapshot of everything that the healer
+ * knows. Any thread may submit observations; they are queued, and applied when the world is next read.
+ */
 final class CurrentWorld {
 
-    private final Ports ports;
-    private final Runnable wake;
+    private final Ports environment;
+    private final Runnable requestRound;
     private final HealListener listener;
-    private final Queue<Observation> inbox = new ConcurrentLinkedQueue<>();
+    private final Queue<Observation> pending = new ConcurrentLinkedQueue<>();
     private World world;
 
-    CurrentWorld(World first, Ports ports, Runnable wake, HealListener listener) {
+    CurrentWorld(World initial, Ports environment, Runnable requestRound, HealListener listener) {
         this.listener = listener;
-        this.world = first;
-        this.ports = ports;
-        this.wake = wake;
+        this.world = initial;
+        this.environment = environment;
+        this.requestRound = requestRound;
     }
 
-    /** Takes an observation and asks for a round. Never blocks. */
-    void tell(Observation seen) {
-        inbox.add(seen);
-        wake.run();
+    /** Queues an observation and triggers a reconciliation round. Never blocks. */
+    void tell(Observation observation) {
+        pending.add(observation);
+        requestRound.run();
     }
 
-    /** Takes an observation that needs no round. */
-    synchronized void apply(Observation seen) {
+    /** Applies an observation immediately, without triggering a reconciliation round. */
+    synchronized void apply(Observation observation) {
         try {
-            world = world.after(seen);
+            world = world.after(observation);
         } catch (RuntimeException e) {
-            // Any thread may be here, also one with a call to make.
+            // The exception must not propagate: the caller may be the executor, in the middle of an operation.
             listener.failed(e);
         }
     }
 
-    /** {@return the world of this moment, with all that was told} */
+    /** Advances the world to the current time, applies all queued observations, and returns the result. */
     World get() {
-        Hosts hosts = ports.peers().hosts();
+        Hosts peers = environment.peers().hosts();
         synchronized (this) {
-            apply(new Observation.Tick(ports.clock().moment(), hosts));
-            for (Observation seen = inbox.poll(); seen != null; seen = inbox.poll()) {
-                apply(seen);
+            apply(new Observation.Tick(environment.clock().moment(), peers));
+            for (Observation observation = pending.poll(); observation != null; observation = pending.poll()) {
+                apply(observation);
             }
             return world;
         }

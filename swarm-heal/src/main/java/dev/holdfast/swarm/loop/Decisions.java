@@ -17,85 +17,100 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells log, journal, counters and the listener what has changed from one round to the next. */
+/**
+ * Reports what has changed between reconciliation rounds to the log, the journal, the refusal counters and the
+ * {@link HealListener}. Rounds run every few seconds, so a decision is reported only when it differs from the
+ * previous one.
+ */
 final class Decisions {
 
     private static final Logger LOG = LoggerFactory.getLogger(Decisions.class);
 
     private final Journal journal;
     private final HealListener listener;
-    private final ServiceLog services;
-    private final Map<Rules, Plan> told = new EnumMap<>(Rules.class);
+    private final ServiceLog serviceLog;
+    private final Map<Rules, Plan> lastPlans = new EnumMap<>(Rules.class);
     private final Map<Reason, Long> refusals = new ConcurrentHashMap<>();
-    private @Nullable SwarmSnapshot before;
-    private @Nullable Diagnosis diagnosis;
-    private @Nullable ForeignForce foreignForce;
+    private @Nullable SwarmSnapshot lastSnapshot;
+    private @Nullable Diagnosis lastDiagnosis;
+    private @Nullable ForeignForce lastForeignForce;
 
     Decisions(Journal journal, HealListener listener, Memory saved) {
-        this.foreignForce = saved.foreignForce();
+        this.lastForeignForce = saved.foreignForce();
         this.journal = journal;
-        this.services = new ServiceLog(journal);
+        this.serviceLog = new ServiceLog(journal);
         this.listener = listener;
     }
 
-    /** Only the thread of the rounds calls this. */
+    /** Reports the changes since the previous round. Must be called only from the reconciler's thread. */
     void tell(Round round) {
-        SwarmSnapshot seen = round.world().engine().snapshot();
-        if (seen == null) {
+        SwarmSnapshot snapshot = round.world().engine().snapshot();
+        if (snapshot == null) {
             return;
         }
-        boolean changed = before == null || before.state() != seen.state() || before.fault() != seen.fault();
-        before = seen;
+        boolean changed = lastSnapshot == null
+                || lastSnapshot.state() != snapshot.state()
+                || lastSnapshot.fault() != snapshot.fault();
+        lastSnapshot = snapshot;
         if (changed) {
-            LOG.info("Swarm: {} ({})", seen.state(), seen.detail());
+            LOG.info("Swarm: {} ({})", snapshot.state(), snapshot.detail());
         }
-        round.plans().forEach((rule, plan) -> tell(rule, plan, round.world()));
-        services.tell(round);
-        tellOfNode(round.world());
+        round.plans().forEach((rule, plan) -> recordPlan(rule, plan, round.world()));
+        serviceLog.tell(round);
+        recordNodeChanges(round.world());
         listener.round(round);
     }
 
-    private void tellOfNode(World world) {
-        Diagnosis now = Diagnosis.of(world);
-        if (now != null && (diagnosis == null || !now.steps().equals(diagnosis.steps()))) {
-            LOG.warn("Swarm: {} [{}]; to fix it: {}", now.text(), now.reason().label(), String.join("; ", now.steps()));
+    /** Reports a new fault of the local node, and a {@code --force-new-cluster} that someone else has run. */
+    private void recordNodeChanges(World world) {
+        Diagnosis diagnosis = Diagnosis.of(world);
+        if (diagnosis != null && (lastDiagnosis == null || !diagnosis.steps().equals(lastDiagnosis.steps()))) {
+            LOG.warn(
+                    "Swarm: {} [{}]; to fix it: {}",
+                    diagnosis.text(),
+                    diagnosis.reason().label(),
+                    String.join("; ", diagnosis.steps()));
         }
-        diagnosis = now;
+        lastDiagnosis = diagnosis;
         ForeignForce force = world.memory().foreignForce();
-        if (force != null && !force.equals(foreignForce)) {
+        if (force != null && !force.equals(lastForeignForce)) {
             journal.note("foreign-force", force.text());
         }
-        foreignForce = force;
+        lastForeignForce = force;
     }
 
-    private void tell(Rules rule, Plan plan, World world) {
-        Plan last = told.getOrDefault(rule, Plan.allWell());
-        // Every action makes all facts stale for a moment.
+    private void recordPlan(Rules rule, Plan plan, World world) {
+        Plan last = lastPlans.getOrDefault(rule, Plan.allWell());
+        // Waiting for fresh query results is not worth reporting, because it follows every action.
         if (plan.sameAs(last) || (plan instanceof Plan.Wait && plan.reason() == Reason.STALE_EVIDENCE)) {
             return;
         }
-        told.put(rule, plan);
+        lastPlans.put(rule, plan);
         if (plan instanceof Plan.Nothing && last instanceof Plan.Nothing && rule != Rules.FORCE) {
             return;
         }
         if (plan instanceof Plan.Refuse) {
             refusals.merge(plan.reason(), 1L, Long::sum);
         }
-        // The executor tells of a call when it makes it.
+        // The executor logs an action when it runs the action.
         if (!(plan instanceof Plan.Act)) {
-            // Docker and a Swarm are optional, so a host that never had them lacks nothing.
-            boolean fine = plan instanceof Plan.Nothing
-                    || (!world.memory().everInSwarm() && plan.reason() != Reason.SOCKET_NOT_PERMITTED);
-            LOG.atLevel(fine ? org.slf4j.event.Level.INFO : org.slf4j.event.Level.WARN)
-                    .log(
-                            "Swarm{}: {}: {} [{}]",
-                            rule == Rules.FORCE ? "" : ", " + rule.label(),
-                            fine ? "nothing to do" : plan.kind(),
-                            plan.explanation(),
-                            plan.reasonLabel());
+            logPlan(rule, plan, world);
             journal.decision(rule, plan, world.engine().state());
         }
         listener.decided(rule, plan);
+    }
+
+    private static void logPlan(Rules rule, Plan plan, World world) {
+        // Docker and Swarm are optional, so their absence is normal on a host that was never in a Swarm.
+        boolean swarmUnused = !world.memory().everInSwarm() && plan.reason() != Reason.SOCKET_NOT_PERMITTED;
+        boolean harmless = plan instanceof Plan.Nothing || swarmUnused;
+        LOG.atLevel(harmless ? org.slf4j.event.Level.INFO : org.slf4j.event.Level.WARN)
+                .log(
+                        "Swarm{}: {}: {} [{}]",
+                        rule == Rules.FORCE ? "" : ", " + rule.label(),
+                        harmless ? "nothing to do" : plan.kind(),
+                        plan.explanation(),
+                        plan.reasonLabel());
     }
 
     Map<Reason, Long> refusals() {

@@ -15,51 +15,59 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** An operator's commands about the changes that a force has dropped. */
+/**
+ * Implements {@code holdfast dropped}. When an isolated manager forces a new cluster and then reconnects, Docker
+ * drops all changes that the other managers made to services, secrets, configs and networks in the meantime.
+ * This class lets an operator list those changes, retrieve their specs, or dismiss them.
+ */
 public final class DroppedChanges {
     private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
 
-    private final Ports ports;
+    private final Ports environment;
     private final CurrentWorld world;
-    private final Senses senses;
+    private final Senses queries;
     private final Journal journal;
 
-    DroppedChanges(Ports ports, CurrentWorld world, Senses senses, Journal journal) {
-        this.ports = ports;
+    DroppedChanges(Ports environment, CurrentWorld world, Senses queries, Journal journal) {
+        this.environment = environment;
         this.world = world;
-        this.senses = senses;
+        this.queries = queries;
         this.journal = journal;
     }
 
-    /** {@return those that this host has kept, and that are still missing} */
+    /** Returns the dropped changes that this host has archived and that have not been redeployed. */
     public ApiReply<List<DroppedChange>> list() {
-        Absence absence = world.get().memory().absence();
-        return absence.overruled() == null ? new ApiReply.Ok<>(List.of()) : senses.ask(absence.question());
+        Absence lostManagers = world.get().memory().absence();
+        return lostManagers.overruled() == null ? new ApiReply.Ok<>(List.of()) : queries.ask(lostManagers.question());
     }
 
-    /** {@return the spec that a dropped change had set, as JSON; empty if it was not kept} */
+    /** Returns the spec that a dropped change had set, as JSON, or empty if it was not archived. */
     public Optional<Secret> spec(DroppedChange change) {
-        return senses.keptSpecs().spec(change.subject());
+        return queries.keptSpecs().spec(change.subject());
     }
 
-    /** Ends the notice on all hosts, which delete the kept specs. {@return the hosts that have it and did not answer} */
+    /**
+     * Dismisses the dropped changes on all hosts, which then delete their archived specs.
+     *
+     * @return the agents that report dropped changes but did not confirm the dismissal
+     */
     public List<String> dismissEverywhere() {
         dismiss("this host");
         return world.get().hosts().all().stream()
-                .filter(host -> host.report().forces().overruled() != null)
+                .filter(peer -> peer.report().forces().overruled() != null)
                 .map(Hosts.Host::name)
-                .filter(agent ->
-                        !(ports.peers().ask(agent, new PeerRequest.Dismiss(), PEER_TIMEOUT) instanceof PeerReply.Done))
+                .filter(agent -> !(environment.peers().ask(agent, new PeerRequest.Dismiss(), PEER_TIMEOUT)
+                        instanceof PeerReply.Done))
                 .toList();
     }
 
-    PeerReply dismiss(String from) {
+    PeerReply dismiss(String requester) {
         if (world.get().memory().absence().overruled() != null) {
-            journal.note("dismissed", "an operator on " + from + " has given up what the force dropped");
-            world.tell(new Observation.Requested(from, new PeerRequest.Dismiss()));
-            // The memory changes with the next answer.
-            world.tell(
-                    new Observation.Changed(Question.Change.NODE, ports.clock().moment()));
+            journal.note("dismissed", "an operator on " + requester + " has given up what the force dropped");
+            world.tell(new Observation.Requested(requester, new PeerRequest.Dismiss()));
+            // The persistent state is updated only when a query completes, so simulate an event that triggers one.
+            world.tell(new Observation.Changed(
+                    Question.Change.NODE, environment.clock().moment()));
         }
         return new PeerReply.Done("");
     }

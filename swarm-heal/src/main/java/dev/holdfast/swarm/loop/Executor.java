@@ -31,45 +31,59 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The only code that changes Docker. It has one slot, and one way: a line in the journal, a last look, rule and gate again, one call, and a
- * line with the result. Only the pins of a force may be finished for it, by the {@link PinWatchdog}.
+ * Executes the operations that the {@link Gate} has admitted, one at a time. Apart from the {@link PinWatchdog},
+ * this is the only code that changes Docker.
+ *
+ * <p>Every operation takes the same steps. It is written to the journal; the queries behind it are run again;
+ * the rule and the gate decide again on the fresh results (the <em>final check</em>); the operation is sent; and
+ * its result is journaled.
+ *
+ * <p>A <em>force</em> ({@code docker swarm init --force-new-cluster}) may have to be followed within seconds by
+ * <em>pins</em>, placement constraints that keep services with their data. The executor then starts the watchdog
+ * process first, in case the agent crashes in between.
  */
 final class Executor {
 
     private static final Logger LOG = LoggerFactory.getLogger(Executor.class);
 
-    /** If so many looks are all too slow or too early, the call is cancelled. */
-    private static final int MAX_LOOKS = 5;
+    /** The operation is cancelled if the final check is still inconclusive after this many attempts. */
+    private static final int MAX_FINAL_CHECK_ATTEMPTS = 5;
 
     /** How long a force may take to show this node as leader. */
-    private static final Duration VERIFY_WITHIN = Duration.ofSeconds(60);
+    private static final Duration LEADERSHIP_TIMEOUT = Duration.ofSeconds(60);
 
-    private final Ports ports;
+    private static final HostGateway.Watchdog NO_WATCHDOG = _ -> {};
+    private final Ports environment;
     private final Gate gate;
     private final CurrentWorld world;
-    private final Senses senses;
+    private final Senses queries;
     private final Journal journal;
 
-    Executor(Ports ports, Gate gate, CurrentWorld world, Senses senses, Journal journal) {
-        this.ports = ports;
+    Executor(Ports environment, Gate gate, CurrentWorld world, Senses queries, Journal journal) {
+        this.environment = environment;
         this.gate = gate;
         this.world = world;
-        this.senses = senses;
+        this.queries = queries;
         this.journal = journal;
     }
 
-    /** Carries out what the gate has admitted. Blocks, for some minutes at most. {@return how it ended} */
+    /** Executes an admitted action and returns its final journal entry. May block for several minutes. */
     History.Entry run(Rule rule, Plan.Act admitted) {
-        HostGateway.Watchdog started = _ -> {};
+        HostGateway.Watchdog started = NO_WATCHDOG;
         try {
-            // It loads its code during the last look.
-            started = pins(admitted).isEmpty() ? started : ports.host().startPinWatchdog();
+            if (!requiredPins(admitted).isEmpty()) {
+                // The watchdog starts early, so that its JVM can warm up during the final check.
+                started = environment.host().startPinWatchdog();
+            }
         } catch (IOException | RuntimeException e) {
+            // Only an operator's "heal now" proceeds without the watchdog.
             if (admitted.reason() != Reason.ORDERED) {
-
                 History.Entry entry = History.Entry.begin(
-                        ports.random().nextLong(), admitted, ports.clock().moment());
-                return journal.end(entry, Result.CANCELLED, withoutWatchdog(e).withLabel());
+                        environment.random().nextLong(),
+                        admitted,
+                        environment.clock().moment());
+                return journal.end(
+                        entry, Result.CANCELLED, watchdogUnavailable(e).withLabel());
             }
         }
         try (HostGateway.Watchdog watchdog = started) {
@@ -78,12 +92,13 @@ final class Executor {
     }
 
     private History.Entry run(Rule rule, Plan.Act admitted, HostGateway.Watchdog watchdog) {
-        long id = ports.random().nextLong();
+        long id = environment.random().nextLong();
         Plan plan = prepare(rule, id, admitted, watchdog);
         History.Entry entry = world.get()
                 .history()
                 .running()
-                .orElseGet(() -> History.Entry.begin(id, admitted, ports.clock().moment()));
+                .orElseGet(() ->
+                        History.Entry.begin(id, admitted, environment.clock().moment()));
         if (!(plan instanceof Plan.Act act) || Thread.currentThread().isInterrupted()) {
             return journal.end(
                     entry, Result.CANCELLED, plan instanceof Plan.Act ? "the agent stops" : plan.withLabel());
@@ -92,43 +107,44 @@ final class Executor {
                 "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());
         ApiReply<String> reply;
         try {
-            reply = act.action() == Action.FORCE ? verifyLeads(tryCall(act.call())) : tryCall(act.call());
+            reply = act.action() == Action.FORCE ? verifyLeadership(tryExecute(act.call())) : tryExecute(act.call());
         } catch (RuntimeException e) {
             reply = failure(e);
         }
-        // The engine goes on with a call that nobody waits for.
-        Result failed = Thread.currentThread().isInterrupted() ? Result.UNKNOWN : Result.FAILURE;
-        return journal.end(entry, reply instanceof ApiReply.Ok<String> ? Result.SUCCESS : failed, reply.text());
+        // Docker continues a request even after the agent stops waiting for it, so an interrupt is not a failure.
+        Result failureResult = Thread.currentThread().isInterrupted() ? Result.UNKNOWN : Result.FAILURE;
+        return journal.end(entry, reply instanceof ApiReply.Ok<String> ? Result.SUCCESS : failureResult, reply.text());
     }
 
-    private static Plan withoutWatchdog(Exception cause) {
+    private static Plan watchdogUnavailable(Exception cause) {
         return new Plan.Refuse(Reason.NO_PIN_WATCHDOG, cause.getMessage() + "; holdfast heal now does without it");
     }
 
-    private static List<Call.Tie> pins(Plan plan) {
+    private static List<Call.Tie> requiredPins(Plan plan) {
         return plan instanceof Plan.Act act && act.call() instanceof Call.Force force ? force.pins() : List.of();
     }
 
+    /** Journals the action and runs the final check. Returns the action to execute, or the reason to cancel it. */
     private Plan prepare(Rule rule, long id, Plan.Act admitted, HostGateway.Watchdog watchdog) {
         try {
-            History.Entry begun = journal.begin(id, admitted);
+            History.Entry journaled = journal.begin(id, admitted);
             if (admitted.call() instanceof Call.Force) {
                 keepUnnamedVolumes();
             }
-            lookAtAll(rule, admitted);
+            refreshQueries(rule, admitted);
             try {
                 watchdog.awaitReady();
             } catch (IOException e) {
-                return admitted.reason() == Reason.ORDERED ? lastLook(rule, begun) : withoutWatchdog(e);
+                return admitted.reason() == Reason.ORDERED ? finalCheck(rule, journaled) : watchdogUnavailable(e);
             }
-            Plan plan = lastLook(rule, begun);
-            if (pins(plan).isEmpty() || Thread.currentThread().isInterrupted()) {
+            Plan plan = finalCheck(rule, journaled);
+            if (requiredPins(plan).isEmpty() || Thread.currentThread().isInterrupted()) {
                 return plan;
             }
-            if (pins(admitted).isEmpty()) {
+            if (requiredPins(admitted).isEmpty()) {
                 return new Plan.Refuse(Reason.STALE_EVIDENCE, "a service needs a pin now");
             }
-            watchdog.arm(pins(plan));
+            watchdog.arm(requiredPins(plan));
             return plan;
         } catch (IOException e) {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
@@ -137,63 +153,71 @@ final class Executor {
         }
     }
 
-    /** A force deletes the unnamed volumes of this host's tasks. Keeping them takes time, so it comes before the last look. */
+    /**
+     * Preserves local tasks' anonymous volumes, which a force deletes. This is slow, so it precedes the final check.
+     */
     private void keepUnnamedVolumes() {
         List<TaskContainer> tasks = world.get().containers().stream()
                 .filter(TaskContainer::unnamedVolume)
                 .toList();
-        ports.threads().map(tasks, this::keepVolumes).forEach(text -> journal.note("unnamed-volumes", text));
+        environment.threads().map(tasks, this::keepVolumes).forEach(text -> journal.note("unnamed-volumes", text));
     }
 
     private String keepVolumes(TaskContainer task) {
-        ApiReply<String> reply = ports.services().keepVolumes(task);
-        return reply instanceof ApiReply.Ok<String>(String removal)
+        ApiReply<String> reply = environment.services().keepVolumes(task);
+        return reply instanceof ApiReply.Ok<String>(String removalCommand)
                 ? "the unnamed volumes of %s are kept in a stopped container. To delete them: %s"
-                        .formatted(task.service(), removal)
+                        .formatted(task.service(), removalCommand)
                 : "the unnamed volumes of " + task.service() + " could not be kept: " + reply.text();
     }
 
-    /** {@return the act that is in the journal, if it may be done this instant; otherwise why not} */
-    private Plan lastLook(Rule rule, History.Entry begun) throws IOException {
-        History.Entry entry = begun;
-        Plan obstacle = new Plan.Refuse(Reason.STALE_EVIDENCE, "things change faster than this host can act");
-        for (int look = 0; look < MAX_LOOKS; look++) {
-            World now = world.get();
-            Plan plan = gate.decide(rule, now);
+    /** Returns the journaled action if the rule and the gate still admit it, otherwise the reason to cancel it. */
+    private Plan finalCheck(Rule rule, History.Entry journaled) throws IOException {
+        History.Entry entry = journaled;
+        Plan blocker = new Plan.Refuse(Reason.STALE_EVIDENCE, "things change faster than this host can act");
+        for (int attempt = 0; attempt < MAX_FINAL_CHECK_ATTEMPTS; attempt++) {
+            World current = world.get();
+            Plan plan = gate.decide(rule, current);
             if (plan instanceof Plan.Act act && act.sameAs(entry.act())) {
                 if (act.call().equals(entry.call())) {
                     return act;
                 }
+                // The arguments have changed. Journaling them takes time, so the check is repeated afterwards.
                 entry = journal.amend(entry, act);
             } else if (plan.reason() == Reason.STALE_EVIDENCE) {
-                senses.askAll(Gate.stale(entry.act(), rule, now));
-            } else if (plan instanceof Plan.Wait wait
-                    && wait.reason() == Reason.OTHER_HOST_ACTS
-                    && !now.now().isBefore(wait.until())
-                    && ports.clock().pause()) {
-                obstacle = plan;
-                lookAtAll(rule, entry.act());
+                queries.askAll(Gate.stale(entry.act(), rule, current));
+            } else if (isWaitingForPeerToBackOff(plan, current)
+                    && environment.clock().pause()) {
+                blocker = plan;
+                refreshQueries(rule, entry.act());
             } else {
-                return plan instanceof Plan.Act ? obstacle : plan;
+                return plan instanceof Plan.Act ? blocker : plan;
             }
         }
-        return obstacle;
+        return blocker;
     }
 
-    /** The engine comes last, because a leader may be elected while the others are asked. */
-    private void lookAtAll(Rule rule, Plan.Act act) {
-        Set<Question<?>> questions = new LinkedHashSet<>();
-        Gate.needs(act, rule, world.get()).forEach(need -> questions.add(need.question()));
-        boolean polls = questions.remove(new Question.Poll());
-        senses.askAll(List.copyOf(questions));
-        if (polls) {
-            senses.ask(new Question.Poll());
+    /** Returns whether a peer has announced a conflicting action, but this host has priority. */
+    private static boolean isWaitingForPeerToBackOff(Plan plan, World current) {
+        return plan instanceof Plan.Wait wait
+                && wait.reason() == Reason.OTHER_HOST_ACTS
+                && !current.now().isBefore(wait.until());
+    }
+
+    /** Reruns the action's queries. Docker is polled last, since a leader may be elected during the other queries. */
+    private void refreshQueries(Rule rule, Plan.Act act) {
+        Set<Question<?>> required = new LinkedHashSet<>();
+        Gate.needs(act, rule, world.get()).forEach(request -> required.add(request.question()));
+        boolean needsPoll = required.remove(new Question.Poll());
+        queries.askAll(List.copyOf(required));
+        if (needsPoll) {
+            queries.ask(new Question.Poll());
         }
     }
 
-    private ApiReply<String> tryCall(Call call) {
+    private ApiReply<String> tryExecute(Call operation) {
         try {
-            return call(call, world.get());
+            return execute(operation, world.get());
         } catch (RuntimeException e) {
             return failure(e);
         }
@@ -203,67 +227,75 @@ final class Executor {
         return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, e.toString());
     }
 
-    private ApiReply<String> call(Call call, World now) {
-        return switch (call) {
-            case Call.Force force -> ports.swarm().forceNewCluster(force.request());
+    private ApiReply<String> execute(Call operation, World current) {
+        return switch (operation) {
+            case Call.Force force -> environment.swarm().forceNewCluster(force.request());
 
             // After a force.
             case Call.Drain drain -> drain(drain.nodeIds());
-            case Call.Snapshot _ -> ports.administration().snapshot();
-            case Call.Activate node -> ports.administration().setDrained(node.subject(), false);
-            case Call.StopContainer container -> ports.services().stop(container.subject());
-            case Call.StartContainer container -> ports.services().start(container.subject());
-            case Call.StartService service -> ports.services().refresh(service.subject());
+            case Call.Snapshot _ -> environment.administration().snapshot();
+            case Call.Activate node -> environment.administration().setDrained(node.subject(), false);
+            case Call.StopContainer container -> environment.services().stop(container.subject());
+            case Call.StartContainer container -> environment.services().start(container.subject());
+            case Call.StartService service -> environment.services().refresh(service.subject());
             case Call.RestartEngine _ ->
-                ports.host().restartEngine(now.settings().heal().restartEngine());
+                environment.host().restartEngine(current.settings().heal().restartEngine());
 
             // The kernel.
-            case Call.Reconnect stalled -> ports.host().reset(stalled.manager());
-            case Call.RemoveLink link -> ports.host().removeLink(link.index());
+            case Call.Reconnect stalled -> environment.host().reset(stalled.manager());
+            case Call.RemoveLink link -> environment.host().removeLink(link.index());
 
             // This node.
-            case Call.Leave _, Call.AbortJoin _ -> ports.administration().leave();
+            case Call.Leave _, Call.AbortJoin _ -> environment.administration().leave();
             case Call.Join join -> join(join);
-            case Call.Label label -> ports.administration().inherit(label.formerId(), label.subject());
-            case Call.Attach attach -> ports.administration().attach(attach.attachment());
+            case Call.Label label -> environment.administration().inherit(label.formerId(), label.subject());
+            case Call.Attach attach -> environment.administration().attach(attach.attachment());
             case Call.EndRejoin _ -> new ApiReply.Ok<>("done");
 
             // Other nodes.
-            case Call.Demote node -> ports.administration().demote(node.subject());
-            case Call.Remove node -> ports.administration().removeNode(node.subject());
+            case Call.Demote node -> environment.administration().demote(node.subject());
+            case Call.Remove node -> environment.administration().removeNode(node.subject());
 
             // Data.
 
-            case Call.Pin pin -> forEach(pin.ties(), tie -> ports.services().pin(tie.serviceId(), tie.host()));
+            case Call.Pin pin ->
+                applyToAll(
+                        pin.ties(),
+                        servicePin -> environment.services().pin(servicePin.serviceId(), servicePin.host()));
             case Call.Unpin unpin ->
-                forEach(unpin.ties(), tie -> ports.services().unpin(tie.serviceId()));
+                applyToAll(unpin.ties(), servicePin -> environment.services().unpin(servicePin.serviceId()));
         };
     }
 
-    /** The answer proves nothing: a force that succeeded can report an error. Only the state does. */
-    private ApiReply<String> verifyLeads(ApiReply<String> answer) {
-        boolean leads = ports.clock()
-                .await(() -> senses.ask(new Question.Poll()).snapshot().selfIsLeader(), VERIFY_WITHIN);
-        SwarmSnapshot seen = Objects.requireNonNull(world.get().engine().snapshot());
-        String text = answer.text() + "; afterwards: " + seen.state() + ", " + seen.detail();
-        return leads ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
+    /** Judges a force by whether this node becomes the leader, because a successful force can return an error. */
+    private ApiReply<String> verifyLeadership(ApiReply<String> reply) {
+        boolean isLeader = environment
+                .clock()
+                .await(() -> queries.ask(new Question.Poll()).snapshot().selfIsLeader(), LEADERSHIP_TIMEOUT);
+        SwarmSnapshot snapshot = Objects.requireNonNull(world.get().engine().snapshot());
+        String text = reply.text() + "; afterwards: " + snapshot.state() + ", " + snapshot.detail();
+        return isLeader ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
     }
 
-    /** All at once, because Swarm does not wait. A failure stops none of the others. */
-    private ApiReply<String> forEach(List<Call.Tie> ties, Function<Call.Tie, ApiReply<String>> change) {
-        return ports.threads().map(ties, change).stream()
+    /**
+     * Applies the change to all pins in parallel, as Swarm is about to reschedule. Returns the first failure, if
+     * any.
+     */
+    private ApiReply<String> applyToAll(List<Call.Tie> pins, Function<Call.Tie, ApiReply<String>> change) {
+        return environment.threads().map(pins, change).stream()
                 .reduce(new ApiReply.Ok<>("done"), (first, next) -> first.then(_ -> next));
     }
 
     private ApiReply<String> join(Call.Join join) {
         OwnNode former = join.former();
-        return switch (JoinAccess.find(ports, former, join.agents())) {
+        return switch (JoinAccess.find(environment, former, join.agents())) {
             case JoinAccess.Closed(Plan plan) -> new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, plan.explanation());
-            case JoinAccess.Open open ->
-                ports.administration()
+            case JoinAccess.Open access ->
+                environment
+                        .administration()
                         .join(new SwarmAdministration.JoinRequest(
-                                open.token(),
-                                open.managers(),
+                                access.token(),
+                                access.managers(),
                                 join.advertise(),
                                 former.port(),
                                 former.availability(),
@@ -274,7 +306,7 @@ final class Executor {
     private ApiReply<String> drain(List<String> nodeIds) {
         ApiReply<String> reply = new ApiReply.Ok<>("done");
         for (String id : nodeIds) {
-            reply = reply.then(_ -> ports.administration().setDrained(id, true));
+            reply = reply.then(_ -> environment.administration().setDrained(id, true));
         }
         return reply;
     }

@@ -7,23 +7,29 @@ import dev.holdfast.swarm.core.world.Following;
 import dev.holdfast.swarm.core.world.History;
 import org.slf4j.LoggerFactory;
 
-/** Hears what the loop finds and does. Methods are called from several threads, and must return at once. */
+/**
+ * Receives notifications from the {@link Reconciler}, for the agent's status, history and VRRP tracking. Methods
+ * are called from several threads and must not block.
+ */
 public interface HealListener {
 
-    /** A round has found where addresses belong. It does not wait for the first poll, which is slow without a quorum. */
-    default void followed(Following latest) {}
+    /**
+     * Called in each round with how well this host can serve its virtual addresses. Unlike {@link #round}, this is
+     * called even before the first poll of Docker, which is slow without a quorum.
+     */
+    default void followed(Following tracking) {}
 
-    /** A round has ended. */
+    /** Called at the end of each reconciliation round. */
     default void round(Round round) {}
 
-    /** A rule's plan has changed its kind or reason. */
+    /** Called when the kind or the reason of a rule's plan changes. */
     default void decided(Rules rule, Plan plan) {}
 
-    /** A call has ended, or was cancelled. */
+    /** Called when an operation has ended or was cancelled. */
     default void acted(History.Entry entry) {}
 
-    /** A part of the loop has a bug. The others go on. */
-    default void failed(RuntimeException bug) {
-        LoggerFactory.getLogger(Reconciler.class).error("Swarm: a part of a round failed", bug);
+    /** Called when one part of a round throws an exception. The rest of the round continues. */
+    default void failed(RuntimeException error) {
+        LoggerFactory.getLogger(Reconciler.class).error("Swarm: a part of a round failed", error);
     }
 }

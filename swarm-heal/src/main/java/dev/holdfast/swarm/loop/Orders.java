@@ -34,64 +34,65 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes the requests to heal: an operator's, and a MASTER's. Both are observations; the loop does the rest. */
+/**
+ * Handles explicit requests to heal the Swarm by forcing a new cluster on this host. They come from an operator
+ * ({@code holdfast heal now}), or from a VRRP MASTER that cannot heal itself. This class only submits the
+ * request as an observation and waits; the {@link Reconciler} decides and executes as usual.
+ */
 public final class Orders {
     private static final Logger LOG = LoggerFactory.getLogger(Orders.class);
 
-    /** Several, so that a lost packet does not hide a manager. */
-    private static final int LOOKS = 3;
+    /** The managers are probed several times, so that one lost packet does not hide a running manager. */
+    private static final int PROBE_ROUNDS = 3;
 
-    /** An order that has not got the slot by then must not run later. */
-    private static final Duration BEGIN_WITHIN = Duration.ofSeconds(90);
+    /** A request that the executor has not started within this time is abandoned, so that it cannot run much later. */
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
 
-    private static final Duration NETWORK_WITHIN = Duration.ofSeconds(90);
+    private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(90);
 
     /**
-     * What an order would do.
+     * What an operator's request would do.
      *
-     * @param world with the evidence
-     * @param overruled the precautions that it would override
+     * @param world the world with the gathered evidence
+     * @param plan the action, or the reason why it would be refused
+     * @param overruled the precautions that the request would override
      */
     public record Preview(World world, Plan plan, List<Plan> overruled) {}
 
     /**
-     * What came of an order.
+     * The outcome of an operator's request.
      *
-     * @param entry null if it did not get into the journal; the plan says why
+     * @param entry the journal entry; absent if the request was refused before that, in which case the plan gives
+     *     the reason
      */
     public record Outcome(Plan plan, History.@Nullable Entry entry) {}
 
     private final HealClock clock;
     private final Gate gate;
     private final CurrentWorld world;
-    private final Senses senses;
+    private final Senses queries;
     private final Journal journal;
 
-    /** One operator at a time. */
+    /** Ensures that only one operator request runs at a time. */
     private final AtomicBoolean busy = new AtomicBoolean();
 
-    Orders(HealClock clock, Gate gate, CurrentWorld world, Senses senses, Journal journal) {
+    Orders(HealClock clock, Gate gate, CurrentWorld world, Senses queries, Journal journal) {
         this.clock = clock;
         this.gate = gate;
         this.world = world;
-        this.senses = senses;
+        this.queries = queries;
         this.journal = journal;
     }
 
     /** Polls and probes as {@link #heal} does, and changes nothing. */
     public Preview preview() {
-        return alone(() -> look(1), refusal -> new Preview(world.get(), refusal, List.of()));
+        return runExclusively(() -> gatherEvidence(1), refusal -> new Preview(world.get(), refusal, List.of()));
     }
 
     /** Forces a new cluster if {@link Conditions#order} allows it. May take several minutes. */
     public Outcome heal() {
         LOG.warn("Swarm: an operator orders to heal now");
-        Outcome outcome = alone(
-                () -> {
-                    Plan plan = look(LOOKS).plan();
-                    return plan instanceof Plan.Act ? carryOut() : new Outcome(plan, null);
-                },
-                refusal -> new Outcome(refusal, null));
+        Outcome outcome = runExclusively(this::evaluateAndHeal, refusal -> new Outcome(refusal, null));
         if (outcome.entry() == null) {
             journal.note(
                     "order", "order to heal not carried out: " + outcome.plan().withLabel());
@@ -99,18 +100,23 @@ public final class Orders {
         return outcome;
     }
 
-    /** {@return whether the overlay network comes up after a force and its recovery} */
+    /** Waits for the overlay network to come up after a heal. Returns false on timeout. */
     public boolean awaitNetwork() {
         return clock.await(
                 () -> world.get().hasLeader()
                         && !Recovery.isUnderWay(world.get())
-                        && senses.ask(new Question.Listens()),
-                NETWORK_WITHIN);
+                        && queries.ask(new Question.Listens()),
+                NETWORK_TIMEOUT);
     }
 
-    private <T> T alone(Supplier<T> work, Function<Plan, T> refused) {
+    private Outcome evaluateAndHeal() {
+        Plan plan = gatherEvidence(PROBE_ROUNDS).plan();
+        return plan instanceof Plan.Act ? submitAndAwait() : new Outcome(plan, null);
+    }
+
+    private <T> T runExclusively(Supplier<T> work, Function<Plan, T> onBusy) {
         if (!busy.compareAndSet(false, true)) {
-            return refused.apply(new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "another holdfast heal now"));
+            return onBusy.apply(new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "another holdfast heal now"));
         }
         try {
             world.tell(new Observation.Ordered(Order.LOOK));
@@ -121,38 +127,43 @@ public final class Orders {
         }
     }
 
-    private Preview look(int times) {
-        senses.askAll(List.of(new Question.Disk(), new Question.Poll()));
-        for (int i = 0; i < times && (i == 0 || clock.pause()); i++) {
-            senses.askAll(Evidence.needs(world.get()).stream()
+    private Preview gatherEvidence(int probeRounds) {
+        queries.askAll(List.of(new Question.Disk(), new Question.Poll()));
+        for (int round = 0; round < probeRounds; round++) {
+            if (round > 0 && !clock.pause()) {
+                break;
+            }
+            queries.askAll(Evidence.needs(world.get()).stream()
                     .<Question<?>>map(Need::question)
                     .distinct()
                     .toList());
         }
         // A leader may have been elected meanwhile.
-        senses.ask(new Question.Poll());
-        World now = world.get().after(new Observation.Ordered(Order.HEAL));
-        Plan plan = decide(now);
-        List<Plan> overruled = new ArrayList<>(Conditions.overruled(now));
-        if (Gate.onlyObserves(Action.FORCE, now)) {
-            overruled.add(new Plan.Refuse(Reason.POLICY_OBSERVE, ""));
+        queries.ask(new Question.Poll());
+        World current = world.get().after(new Observation.Ordered(Order.HEAL));
+        Plan plan = decide(current);
+        List<Plan> overridden = new ArrayList<>(Conditions.overruled(current));
+        if (Gate.onlyObserves(Action.FORCE, current)) {
+            overridden.add(new Plan.Refuse(Reason.POLICY_OBSERVE, ""));
         }
-        return new Preview(now, plan, plan instanceof Plan.Act ? overruled : List.of());
+        return new Preview(current, plan, plan instanceof Plan.Act ? overridden : List.of());
     }
 
-    private Outcome carryOut() {
-        List<History.Entry> before = world.get().history().entries();
-        Moment given = clock.moment();
+    /** Allows the reconciler to force, and waits until the force has ended or is refused. */
+    private Outcome submitAndAwait() {
+        List<History.Entry> earlierEntries = world.get().history().entries();
+        Moment submittedAt = clock.moment();
         world.tell(new Observation.Ordered(Order.HEAL));
         while (clock.pause()) {
-            World now = world.get();
-            History.Entry entry = now.history().entries().stream()
-                    .filter(one -> one.act().reason() == Reason.ORDERED && !before.contains(one))
+            World current = world.get();
+            History.Entry entry = current.history().entries().stream()
+                    .filter(candidate ->
+                            candidate.act().reason() == Reason.ORDERED && !earlierEntries.contains(candidate))
                     .findFirst()
                     .orElse(null);
             if (entry == null) {
-                Plan plan = given.isWithin(BEGIN_WITHIN, now.now())
-                        ? decide(now)
+                Plan plan = submittedAt.isWithin(START_TIMEOUT, current.now())
+                        ? decide(current)
                         : new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "");
                 if (!(plan instanceof Plan.Act) && plan.reason() != Reason.STALE_EVIDENCE) {
                     return new Outcome(plan, null);
@@ -164,25 +175,26 @@ public final class Orders {
         throw new CancellationException("the agent stops");
     }
 
-    private Plan decide(World now) {
-        return now.timers().order() == Order.HEAL
-                ? gate.decide(Rules.FORCE, now)
+    private Plan decide(World current) {
+        return current.timers().order() == Order.HEAL
+                ? gate.decide(Rules.FORCE, current)
                 : new Plan.Refuse(Reason.ORDER_WITHDRAWN, "");
     }
 
-    /** A MASTER asks this host to heal in its place. All other conditions still apply. */
-    PeerReply askedToHeal(String from) {
-        World now = world.get();
-        if (Gate.onlyObserves(Action.FORCE, now) || !Healers.mayAsk(from, now)) {
+    /** Handles a MASTER's request to heal in its place. All other conditions for a force still apply. */
+    PeerReply askedToHeal(String requester) {
+        World current = world.get();
+        if (Gate.onlyObserves(Action.FORCE, current) || !Healers.mayAsk(requester, current)) {
             return PeerReply.refused(Reason.POLICY_OBSERVE, "");
         }
-        if (!now.engine().is(SwarmState.NO_LEADER) && now.history().intent(now.now()) != Action.FORCE) {
+        if (!current.engine().is(SwarmState.NO_LEADER) && current.history().intent(current.now()) != Action.FORCE) {
             return new PeerReply.Refused(
-                    "other-state", Objects.toString(now.engine().state(), "not polled yet"));
+                    "other-state", Objects.toString(current.engine().state(), "not polled yet"));
         }
-        Observation.Requested request = new Observation.Requested(from, new PeerRequest.Heal());
-        if (now.role().requests().stream().noneMatch(earlier -> earlier.value().equals(request))) {
-            LOG.info("Swarm: {} asks this node to heal", from);
+        Observation.Requested request = new Observation.Requested(requester, new PeerRequest.Heal());
+        if (current.role().requests().stream()
+                .noneMatch(earlier -> earlier.value().equals(request))) {
+            LOG.info("Swarm: {} asks this node to heal", requester);
         }
         world.tell(request);
         return new PeerReply.Done(gate.decide(Rules.FORCE, world.get()).explanation());

@@ -22,83 +22,98 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the pins of a force if the agent does not. Docker accepts none before the force, and moves tasks five seconds after it: too soon
- * for an agent that has crashed or hangs. So this runs in a process of its own. It pins only services that the force's journal line names.
+ * Pins services to the hosts with their data after {@code docker swarm init --force-new-cluster} (a "force"), in
+ * case the agent fails to. A pin is a placement constraint.
+ *
+ * <p>Docker accepts no service update before the force, and reschedules tasks five seconds after it. An agent
+ * that crashes or hangs would miss that window, so the watchdog runs in a separate process. It pins only the
+ * services named in the force's journal entry.
  */
 public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock clock, Threads threads) {
 
     private static final Logger LOG = LoggerFactory.getLogger(PinWatchdog.class);
-    private static final Duration POLL = Duration.ofMillis(250);
-    private static final Duration AGENT_GOES_FIRST = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Duration AGENT_HEAD_START = Duration.ofSeconds(1);
 
     /** Longer than the slowest force. */
-    private static final Duration LIFETIME = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    /** Loads its code, which takes longer on a small machine than Swarm waits. */
+    /** Loads the Docker client's classes in advance. On a small machine that takes longer than Swarm waits. */
     public void warmUp() {
-        var _ = look();
+        var _ = poll();
         var _ = services.services();
     }
 
-    /** Returns when these services are pinned, or after three minutes. Call it when the force is sent. */
+    /** Blocks until the services are pinned, or for at most three minutes. Call it when the force is sent. */
     public void watch(List<Call.Tie> pins) throws InterruptedException {
-        Moment forced = clock.moment();
-        while (forced.isWithin(LIFETIME, clock.moment())) {
-            SwarmSnapshot seen = look();
-            // Beside other managers the force has failed, and the old quorum may have moved services since.
-            boolean healed = seen.selfIsLeader() && seen.managers().size() == 1;
-            clock.sleep((healed ? AGENT_GOES_FIRST : POLL).toNanos());
-            if (healed && pinMissing(pins, seen)) {
+        Moment forcedAt = clock.moment();
+        while (forcedAt.isWithin(TIMEOUT, clock.moment())) {
+            SwarmSnapshot snapshot = poll();
+            // If other managers remain, the force has failed, and the old quorum may have moved the services since.
+            boolean healed = snapshot.selfIsLeader() && snapshot.managers().size() == 1;
+            clock.sleep((healed ? AGENT_HEAD_START : POLL_INTERVAL).toNanos());
+            if (healed && pinMissing(pins, snapshot)) {
                 return;
             }
         }
     }
 
-    private SwarmSnapshot look() {
+    private SwarmSnapshot poll() {
         return SwarmClassifier.classify(swarm.observe(), clock.nanos());
     }
 
-    private boolean pinMissing(List<Call.Tie> pins, SwarmSnapshot seen) {
-        if (!(services.services() instanceof ApiReply.Ok<List<SwarmService>>(var all))) {
+    /** Applies the pins that the agent has not applied, local services first. Returns whether all succeeded. */
+    private boolean pinMissing(List<Call.Tie> pins, SwarmSnapshot snapshot) {
+        if (!(services.services() instanceof ApiReply.Ok<List<SwarmService>>(var allServices))) {
             return false;
         }
-        Set<String> loose = all.stream()
+        Set<String> unpinnedIds = allServices.stream()
                 .filter(service -> !service.isPinned() && !service.isReleased())
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
-        String here = seen.node(seen.nodeId()).map(SwarmNode::hostname).orElse("");
-        List<Call.Tie> own = new ArrayList<>();
-        List<Call.Tie> others = new ArrayList<>();
-        pins.stream()
-                .filter(tie -> loose.contains(tie.serviceId()))
-                .forEach(tie -> (tie.host().equals(here) ? own : others).add(tie));
-        boolean ownDone = pin(own);
-        if (others.isEmpty()) {
-            return ownDone;
+        String localHost =
+                snapshot.node(snapshot.nodeId()).map(SwarmNode::hostname).orElse("");
+        List<Call.Tie> localPins = new ArrayList<>();
+        List<Call.Tie> remotePins = new ArrayList<>();
+        for (Call.Tie pin : pins) {
+            if (!unpinnedIds.contains(pin.serviceId())) {
+                continue;
+            }
+            if (pin.host().equals(localHost)) {
+                localPins.add(pin);
+            } else {
+                remotePins.add(pin);
+            }
+        }
+        boolean localSucceeded = apply(localPins);
+        if (remotePins.isEmpty()) {
+            return localSucceeded;
         }
         return services.tasks() instanceof ApiReply.Ok<List<SwarmTask>>(var tasks)
-                && pin(others.stream().map(tie -> whereItRan(tie, tasks, seen)).toList())
-                && ownDone;
+                && apply(remotePins.stream()
+                        .map(pin -> withActualHost(pin, tasks, snapshot))
+                        .toList())
+                && localSucceeded;
     }
 
-    /** A task of another host may have moved between the agent's last look and the loss of the leader. */
-    private static Call.Tie whereItRan(Call.Tie planned, List<SwarmTask> tasks, SwarmSnapshot seen) {
+    /** Corrects the pin's host if the task moved between the agent's last poll and the loss of the leader. */
+    private static Call.Tie withActualHost(Call.Tie planned, List<SwarmTask> tasks, SwarmSnapshot snapshot) {
         return tasks.stream()
                 .filter(task -> task.serviceId().equals(planned.serviceId()) && task.isRunning())
                 .findFirst()
-                .flatMap(task -> seen.node(task.nodeId()))
-                // Nothing has started since the force on a node that the leader has not heard.
+                .flatMap(task -> snapshot.node(task.nodeId()))
+                // Only a task on a node that is down is certain to have started before the force.
                 .filter(node -> !node.isReady())
                 .map(node -> new Call.Tie(planned.serviceId(), planned.service(), node.hostname()))
                 .orElse(planned);
     }
 
-    private boolean pin(List<Call.Tie> ties) {
-        List<Call.Tie> made =
-                threads.filter(ties, tie -> services.pin(tie.serviceId(), tie.host()) instanceof ApiReply.Ok<String>);
-        if (!made.isEmpty()) {
-            LOG.warn("Swarm: the watchdog has pinned {} [{}]", Call.Tie.text(made), Reason.KEEP_WITH_DATA.label());
+    private boolean apply(List<Call.Tie> pins) {
+        List<Call.Tie> applied =
+                threads.filter(pins, pin -> services.pin(pin.serviceId(), pin.host()) instanceof ApiReply.Ok<String>);
+        if (!applied.isEmpty()) {
+            LOG.warn("Swarm: the watchdog has pinned {} [{}]", Call.Tie.text(applied), Reason.KEEP_WITH_DATA.label());
         }
-        return made.size() == ties.size();
+        return applied.size() == pins.size();
     }
 }

@@ -33,130 +33,142 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loop of healing.
+ * The control loop that heals the Swarm.
  *
  * <pre>
- * sensors --> World --> rules, in order --> Gate --> Executor (one slot) --> Docker, kernel
+ * sensors --> World --> rules, in order --> Gate --> Executor (one at a time) --> Docker, kernel
  * </pre>
  *
- * A round never waits: sensors, the executor and the disk work on other threads, and ask for a round when they are done. One thread calls
- * {@link #step}; any may call the other methods.
+ * <p>Each <em>round</em> evaluates all rules against the current {@link World}, starts the queries that are due, and
+ * starts at most one action. A round never blocks: queries, actions and disk writes run on other threads.
+ *
+ * <p>Only one thread may call {@link #step}. All other methods are thread-safe.
  */
 public final class Reconciler {
 
     /** The file in the state folder that holds the {@link Memory}. */
     public static final String MEMORY_FILE = "memory.json";
 
-    /** Reports and the silence of other agents ask for no round. */
-    private static final Duration MAX_PAUSE = Duration.ofSeconds(2);
+    /** Rounds must also run periodically, because neither a peer's report nor its absence triggers one. */
+    private static final Duration MAX_ROUND_INTERVAL = Duration.ofSeconds(2);
 
-    private final Ports ports;
+    private final Ports environment;
     private final Gate gate;
     private final HealListener listener;
-    private final Runnable wake;
+    private final Runnable requestRound;
     private final CurrentWorld world;
     private final Journal journal;
-    private final Senses senses;
+    private final Senses queries;
     private final Executor executor;
     private final Orders orders;
     private final DroppedChanges dropped;
-    private final Decisions decisions;
+    private final RejoinAnswers rejoinRequests;
+    private final Decisions decisionLog;
     private final AtomicBoolean saving = new AtomicBoolean();
-    private volatile Memory saved;
-    private @Nullable Memory tried;
-    private volatile Map.@Nullable Entry<Rules, Plan.Act> slot;
+    private volatile Memory savedState;
+    private @Nullable Memory lastSaveAttempt;
+    private volatile @Nullable RunningAction running;
+
+    private record RunningAction(Rules rule, Plan.Act act) {}
 
     /**
-     * Reads the memory and the journal of earlier runs.
+     * Creates the loop, and loads the persistent state and the journal of earlier runs.
      *
-     * @param wake asks for a round; must not block
+     * @param requestRound schedules a round as soon as possible; must not block
      */
-    public Reconciler(Settings settings, Ports ports, Gate gate, HealListener listener, Runnable wake) {
-        this.ports = ports;
+    public Reconciler(Settings settings, Ports environment, Gate gate, HealListener listener, Runnable requestRound) {
+        this.environment = environment;
         this.gate = gate;
         this.listener = listener;
-        this.wake = wake;
-        this.saved = Objects.requireNonNullElse(ports.folder().loadOrNull(MEMORY_FILE, Memory.class), Memory.EMPTY);
-        this.world = new CurrentWorld(World.start(ports.clock().moment(), settings, saved), ports, wake, listener);
-        this.journal = new Journal(ports.folder(), ports.clock(), entry -> world.tell(new Observation.Recorded(entry)));
-        // Without its earlier calls, the first poll after a crash would take this agent's force for a foreign one.
+        this.requestRound = requestRound;
+        this.savedState =
+                Objects.requireNonNullElse(environment.folder().loadOrNull(MEMORY_FILE, Memory.class), Memory.EMPTY);
+        this.world = new CurrentWorld(
+                World.start(environment.clock().moment(), settings, savedState), environment, requestRound, listener);
+        this.journal = new Journal(
+                environment.folder(), environment.clock(), entry -> world.tell(new Observation.Recorded(entry)));
+        // The journal is loaded before the first poll. After a crash, the agent would otherwise mistake its own
+        // --force-new-cluster for an operator's.
         journal.load().entries().forEach(entry -> world.apply(new Observation.Recorded(entry)));
-        this.senses = new Senses(ports, new Sensors(ports, journal), world);
-        this.orders = new Orders(ports.clock(), gate, world, senses, journal);
-        this.executor = new Executor(ports, gate, world, senses, journal);
-        this.dropped = new DroppedChanges(ports, world, senses, journal);
-        this.decisions = new Decisions(journal, listener, saved);
+        this.queries = new Senses(environment, new Sensors(environment, journal), world);
+        this.orders = new Orders(environment.clock(), gate, world, queries, journal);
+        this.executor = new Executor(environment, gate, world, queries, journal);
+        this.dropped = new DroppedChanges(environment, world, queries, journal);
+        this.rejoinRequests = new RejoinAnswers(world, environment.administration());
+        this.decisionLog = new Decisions(journal, listener, savedState);
     }
 
-    /** Runs one round. {@return the time until the next one, unless it is asked for sooner} */
+    /** Runs one round, and returns the maximum delay until the next one. */
     public Duration step() {
-        // Read first: only then has the world the end of the last call.
-        boolean free = slot == null;
-        followServices();
+        // Read before the world, so that an idle executor implies that the world has the last action's result.
+        boolean executorIdle = running == null;
+        assessAddresses();
         Round round = round();
         world.apply(round.planned());
         Moment now = round.world().now();
-        Moment next = senses.askWhatIsDue(round, now.plus(MAX_PAUSE));
+        Moment nextRound = queries.askWhatIsDue(round, now.plus(MAX_ROUND_INTERVAL));
         for (Rules rule : Rules.values()) {
-            if (round.plan(rule) instanceof Plan.Act act && free) {
-                free = false;
+            if (round.plan(rule) instanceof Plan.Act act && executorIdle) {
+                executorIdle = false;
                 execute(rule, act);
             } else if (round.plan(rule) instanceof Plan.Wait wait && now.isBefore(wait.until())) {
-                next = Moment.earlier(next, wait.until());
+                nextRound = Moment.earlier(nextRound, wait.until());
             }
         }
         try {
-            decisions.tell(round);
+            decisionLog.tell(round);
         } catch (RuntimeException e) {
             listener.failed(e);
         }
         save(round.world());
-        return next.since(now);
+        return nextRound.since(now);
     }
 
-    private void followServices() {
+    private void assessAddresses() {
         try {
-            Following following = AddressPolicy.follow(world.get());
-            world.apply(new Observation.Followed(following));
-            listener.followed(following);
+            Following tracking = AddressPolicy.follow(world.get());
+            world.apply(new Observation.Followed(tracking));
+            listener.followed(tracking);
         } catch (RuntimeException e) {
             listener.failed(e);
         }
     }
 
     private void execute(Rules rule, Plan.Act act) {
-        slot = Map.entry(rule, act);
-        ports.threads().start(() -> {
+        running = new RunningAction(rule, act);
+        environment.threads().start(() -> {
             try {
                 listener.acted(executor.run(rule, act));
             } finally {
-                slot = null;
-                wake.run();
+                running = null;
+                requestRound.run();
             }
             if (act.action() == Action.FORCE) {
-                // The pins need a new poll at once, and the regular one may still hang in the old node.
-                senses.ask(new Question.Poll());
+                // Services must be pinned to their data at once, and the regular poll may hang on the old node.
+                queries.ask(new Question.Poll());
             }
         });
     }
 
-    /** What could not be written is tried again when the disk is well. */
-    private void save(World now) {
-        Memory memory = now.memory();
-        boolean due = !memory.equals(saved)
-                && (!memory.equals(tried) || now.answer(new Question.Disk()).equals(Optional.of(Storage.WELL)));
-        Optional<History.Entry> worked = Recovery.of(now)
+    /** Writes the persistent state and pending journal notes in the background, if anything has changed. */
+    private void save(World current) {
+        Memory state = current.memory();
+        // A failed write is retried only once the storage is healthy again.
+        boolean storageHealthy = current.answer(new Question.Disk()).equals(Optional.of(Storage.WELL));
+        boolean shouldSave = !state.equals(savedState) && (storageHealthy || !state.equals(lastSaveAttempt));
+        // If the agent crashed during a force, the force has succeeded if this node is now the only manager.
+        Optional<History.Entry> confirmedForce = Recovery.of(current)
                 .map(Recovery::entry)
                 .filter(force ->
-                        force.result() == Result.UNKNOWN && now.engine().leadsAlone());
-        if ((journal.hasNotes() || due || worked.isPresent()) && saving.compareAndSet(false, true)) {
-            tried = memory;
-            ports.threads().start(() -> {
+                        force.result() == Result.UNKNOWN && current.engine().leadsAlone());
+        if ((journal.hasNotes() || shouldSave || confirmedForce.isPresent()) && saving.compareAndSet(false, true)) {
+            lastSaveAttempt = state;
+            environment.threads().start(() -> {
                 try {
-                    if (due && ports.folder().trySave(MEMORY_FILE, memory)) {
-                        saved = memory;
+                    if (shouldSave && environment.folder().trySave(MEMORY_FILE, state)) {
+                        savedState = state;
                     }
-                    worked.ifPresent(journal::confirm);
+                    confirmedForce.ifPresent(journal::confirm);
                     journal.writeNotes();
                 } finally {
                     saving.set(false);
@@ -165,58 +177,56 @@ public final class Reconciler {
         }
     }
 
-    /** {@return the world and the plans of this moment} A rule whose call is under way keeps its plan. */
+    /** Evaluates all rules now, without acting. A rule whose action is running keeps that action as its plan. */
     public Round round() {
-
-        Map.Entry<Rules, Plan.Act> busy = slot;
+        RunningAction action = running;
         Round round = Round.of(world.get(), gate);
-        return busy == null ? round : round.with(busy.getKey(), busy.getValue());
+        return action == null ? round : round.with(action.rule(), action.act());
     }
 
-    /** {@return the world of this moment} */
+    /** Returns the current world. */
     public World world() {
         return world.get();
     }
 
-    /** Takes an observation and asks for a round. Never blocks. */
-    public void tell(Observation seen) {
-        world.tell(seen);
+    /** Queues an observation and triggers a round. Never blocks. */
+    public void tell(Observation observation) {
+        world.tell(observation);
     }
 
-    /** Asks for a round. Never blocks. */
+    /** Triggers a round. Never blocks. */
     public void wake() {
-        wake.run();
+        requestRound.run();
     }
 
-    /** Asks a sensor now, for an operator or another agent, and waits for the answer. */
-    public <T> T ask(Question<T> question) {
-        return senses.ask(question);
+    /** Runs a query immediately and waits for its result. */
+    public <T> T ask(Question<T> query) {
+        return queries.ask(query);
     }
 
-    /** Answers another agent, within about two seconds. What it wants done becomes an observation for the rules. */
-    public PeerReply answer(String from, PeerRequest request) {
+    /** Replies to another agent within about two seconds. A request for an action is passed on to the rules. */
+    public PeerReply answer(String requester, PeerRequest request) {
         return switch (request) {
-            case PeerRequest.WhatIf question -> {
-                senses.ask(new Question.Disk());
-                yield Forecasts.of(world.get(), question, gate);
+            case PeerRequest.WhatIf whatIf -> {
+                queries.ask(new Question.Disk());
+                yield Forecasts.of(world.get(), whatIf, gate);
             }
-            case PeerRequest.Heal _ -> orders.askedToHeal(from);
+            case PeerRequest.Heal _ -> orders.askedToHeal(requester);
 
             case PeerRequest.TasksEnd _ -> {
-                tell(new Observation.Requested(from, request));
+                tell(new Observation.Requested(requester, request));
                 yield new PeerReply.Done("");
             }
 
             case PeerRequest.Drain _ -> {
-                tell(new Observation.Requested(from, request));
-                yield RejoinGossip.answer(from, world());
+                tell(new Observation.Requested(requester, request));
+                yield RejoinGossip.answer(requester, world());
             }
-            case PeerRequest.Dismiss _ -> dropped.dismiss(from);
+            case PeerRequest.Dismiss _ -> dropped.dismiss(requester);
 
-            case PeerRequest.Standing(String nodeId) ->
-                new RejoinAnswers(world, ports.administration()).standing(nodeId);
-            case PeerRequest.Inventory _ -> new RejoinAnswers(world, ports.administration()).inventory();
-            case PeerRequest.Readmit readmit -> new RejoinAnswers(world, ports.administration()).readmit(from, readmit);
+            case PeerRequest.Standing(String nodeId) -> rejoinRequests.standing(nodeId);
+            case PeerRequest.Inventory _ -> rejoinRequests.inventory();
+            case PeerRequest.Readmit readmit -> rejoinRequests.readmit(requester, readmit);
 
             default -> new PeerReply.Refused("unknown-request", "not about healing");
         };
@@ -234,8 +244,8 @@ public final class Reconciler {
         return journal;
     }
 
-    /** {@return how often each reason began a refusal in this process} */
+    /** Returns, for each reason, how often a rule has started to refuse since this process started. */
     public Map<Reason, Long> refusals() {
-        return decisions.refusals();
+        return decisionLog.refusals();
     }
 }

@@ -16,37 +16,46 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers the agent of a manager that may have dropped out. */
-record RejoinAnswers(CurrentWorld current, SwarmAdministration engine) {
+/**
+ * Handles the peer requests of an agent whose manager may have dropped out of the Swarm and wants to rejoin. All
+ * requests are refused unless this node currently has a leader.
+ */
+record RejoinAnswers(CurrentWorld currentWorld, SwarmAdministration docker) {
     private static final Logger LOG = LoggerFactory.getLogger(RejoinAnswers.class);
 
+    /** Returns how the leader lists the given node. */
     PeerReply standing(String nodeId) {
-        World world = current.get();
+        World world = currentWorld.get();
         return Admission.speaksForLeader(world)
                 ? new PeerReply.Standing(world.clusterId(), Readmission.standing(world, nodeId))
                 : PeerReply.refused(Reason.NO_LEADER, "");
     }
 
+    /** Returns this Swarm's objects, from which the requester works out what it would lose by rejoining. */
     PeerReply inventory() {
-        World world = current.get();
-        return Admission.speaksForLeader(world)
-                        && engine.inventory() instanceof ApiReply.Ok<SwarmObjects>(SwarmObjects objects)
-                ? new PeerReply.Inventory(world.clusterId(), objects)
-                : PeerReply.refused(Reason.INVENTORY_UNKNOWN, "");
+        World world = currentWorld.get();
+        if (Admission.speaksForLeader(world)
+                && docker.inventory() instanceof ApiReply.Ok<SwarmObjects>(SwarmObjects objects)) {
+            return new PeerReply.Inventory(world.clusterId(), objects);
+        }
+        return PeerReply.refused(Reason.INVENTORY_UNKNOWN, "");
     }
 
-    /** The rules learn of a request only if it comes from a former manager, because it can lead to pins and to a demotion. */
+    /**
+     * Decides whether the agent may join again. The request can lead to a demotion and to service updates, so the
+     * rules see it only if the agent proves that it holds the manager join token.
+     */
     PeerReply readmit(String agent, PeerRequest.Readmit request) {
-        if (!Admission.speaksForLeader(current.get())
-                || !(engine.tokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens))) {
+        if (!Admission.speaksForLeader(currentWorld.get())
+                || !(docker.tokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens))) {
             return PeerReply.refused(Reason.NO_LEADER, "");
         }
         if (!tokens.verifies(request)) {
             return PeerReply.refused(Reason.JOIN_TOKEN_ROTATED, "");
         }
-        current.tell(new Observation.Requested(agent, request));
+        currentWorld.tell(new Observation.Requested(agent, request));
         String nodeId = request.formerNodeId();
-        return switch (Admission.of(current.get(), nodeId)) {
+        return switch (Admission.of(currentWorld.get(), nodeId)) {
             case Admission.Refused(Reason reason, String detail) -> PeerReply.refused(reason, detail);
             case Admission.Granted(boolean asManager, List<Endpoint> managers) -> {
                 LOG.info(

@@ -19,124 +19,126 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks each question when it is due, each on a thread of its own, so that a slow answer delays no other. Thread-safe. */
+/**
+ * Runs the queries that the rules request when they are due, and submits the results to the
+ * {@link CurrentWorld}. Each query runs on its own thread, so that a slow one delays no other. Thread-safe.
+ */
 final class Senses {
 
     private static final Logger LOG = LoggerFactory.getLogger(Senses.class);
 
-    /** Events come in bursts. */
-    private static final Duration PAUSE_FOR_EVENTS = Duration.ofMillis(50);
+    /** Docker events come in bursts. */
+    private static final Duration EVENT_DEBOUNCE = Duration.ofMillis(50);
 
-    /** The pauses of a quiet day are multiples of this. */
-    private static final Duration BEAT = Duration.ofSeconds(3);
+    /** The poll intervals of an idle cluster are multiples of this period. */
+    private static final Duration ALIGNMENT_PERIOD = Duration.ofSeconds(3);
 
-    private final Ports ports;
+    private final Ports environment;
     private final Sensors sensors;
     private final CurrentWorld world;
 
-    /** The questions that are being asked, and when each of the others was last done with. */
-    private final Set<Question.Key> open = ConcurrentHashMap.newKeySet();
+    private final Set<Question.Key> inFlight = ConcurrentHashMap.newKeySet();
 
-    private final Map<Question.Key, Try> done = new ConcurrentHashMap<>();
+    private final Map<Question.Key, Attempt> lastAttempts = new ConcurrentHashMap<>();
 
-    private record Try(Moment begun, Moment ended) {}
+    private record Attempt(Moment startedAt, Moment endedAt) {}
 
-    Senses(Ports ports, Sensors sensors, CurrentWorld world) {
-        this.ports = ports;
+    Senses(Ports environment, Sensors sensors, CurrentWorld world) {
+        this.environment = environment;
         this.sensors = sensors;
         this.world = world;
     }
 
-    /** Starts what is due, and does not wait. {@return when the next question is due, or {@code latest}} */
+    /** Starts the due queries without waiting. Returns when the next one is due, but no later than {@code latest}. */
     Moment askWhatIsDue(Round round, Moment latest) {
         Moment next = latest;
-        Optional<Moment> deferred = SuspectedLoss.deferRequestsUntil(round.world());
-        done.keySet().retainAll(round.needs().keySet());
-        for (var need : round.needs().entrySet()) {
-            Question<?> question = need.getKey().question();
-            if (open.contains(need.getKey())) {
+        Optional<Moment> deferredUntil = SuspectedLoss.deferRequestsUntil(round.world());
+        lastAttempts.keySet().retainAll(round.needs().keySet());
+        for (var request : round.needs().entrySet()) {
+            Question<?> query = request.getKey().question();
+            if (inFlight.contains(request.getKey())) {
                 continue;
             }
-            Moment due = due(question, need.getValue(), round.world());
-            if (deferred.isPresent() && question.usesControlPlane()) {
-                due = Moment.later(due, deferred.get());
+            Moment due = dueTime(query, request.getValue(), round.world());
+            if (deferredUntil.isPresent() && query.usesControlPlane()) {
+                due = Moment.later(due, deferredUntil.get());
             }
             if (round.world().now().isBefore(due)) {
                 next = Moment.earlier(next, due);
             } else {
-                open.add(question.key());
-                ports.threads().start(() -> askInBackground(question, round.world()));
+                inFlight.add(query.key());
+                environment.threads().start(() -> runInBackground(query, round.world()));
             }
         }
         return next;
     }
 
-    private Moment due(Question<?> question, Duration every, World known) {
-        Timed<?> answer = known.answers().to(question).orElse(null);
-        Try last = done.get(question.key());
-        if (last != null && (answer == null || answer.asked().isBefore(last.begun()))) {
-            // Its answer is newer than this world, or its sensor has failed.
-            return last.ended().plus(every);
+    private Moment dueTime(Question<?> query, Duration interval, World snapshot) {
+        Timed<?> result = snapshot.answers().to(query).orElse(null);
+        Attempt last = lastAttempts.get(query.key());
+        if (last != null && (result == null || result.asked().isBefore(last.startedAt()))) {
+            // Either the result has not reached this snapshot of the world yet, or the sensor threw an exception.
+            return last.endedAt().plus(interval);
         }
-        if (answer == null
-                || known.history().hasChangedSince(answer.asked())
-                || !answer.seen().isFresh(every, known.now())) {
-            return known.now();
+        if (result == null
+                || snapshot.history().hasChangedSince(result.asked())
+                || !result.seen().isFresh(interval, snapshot.now())) {
+            return snapshot.now();
         }
-        Moment regular = onTheBeat(answer.seen().plus(every), every, known);
-        // However many events come, a question is open for a third of the time at most.
-        return known.answers().hasChangedSince(question, answer.asked())
-                ? Moment.earlier(
-                        regular,
-                        answer.seen()
-                                .plus(answer.seen()
-                                        .since(answer.asked())
-                                        .multipliedBy(2)
-                                        .plus(PAUSE_FOR_EVENTS)))
-                : regular;
+        Moment regular = align(result.seen().plus(interval), interval, snapshot);
+        if (!snapshot.answers().hasChangedSince(query, result.asked())) {
+            return regular;
+        }
+        // An event makes the query due early. However many events arrive, it runs at most a third of the time.
+        Duration lastRunTime = result.seen().since(result.asked());
+        Duration cooldown = lastRunTime.multipliedBy(2).plus(EVENT_DEBOUNCE);
+        return Moment.earlier(regular, result.seen().plus(cooldown));
     }
 
-    /** Never later. Questions that are asked together share their rounds. */
-    private static Moment onTheBeat(Moment due, Duration every, World known) {
-        return every.toNanos() % BEAT.toNanos() == 0
-                ? due.minus(Duration.ofNanos(due.since(known.timers().started()).toNanos() % BEAT.toNanos()))
-                : due;
+    /** Rounds the due time down to a common grid, so that queries run together and trigger fewer rounds. */
+    private static Moment align(Moment due, Duration interval, World snapshot) {
+        if (interval.toNanos() % ALIGNMENT_PERIOD.toNanos() != 0) {
+            return due;
+        }
+        long offsetNanos = due.since(snapshot.timers().started()).toNanos() % ALIGNMENT_PERIOD.toNanos();
+        return due.minus(Duration.ofNanos(offsetNanos));
     }
 
-    private void askInBackground(Question<?> question, World known) {
-        Moment begun = ports.clock().moment();
-        Observation.Answered<?> answer = null;
+    private void runInBackground(Question<?> query, World snapshot) {
+        Moment startedAt = environment.clock().moment();
+        Observation.Answered<?> result = null;
         try {
-            answer = sensors.ask(question, known);
+            result = sensors.ask(query, snapshot);
         } catch (RuntimeException e) {
             if (!Thread.currentThread().isInterrupted()) {
-                LOG.error("Swarm: the sensor {} failed", question.getClass().getSimpleName(), e);
+                LOG.error("Swarm: the sensor {} failed", query.getClass().getSimpleName(), e);
             }
         } finally {
-            done.put(question.key(), new Try(begun, ports.clock().moment()));
-            open.remove(question.key());
+            lastAttempts.put(
+                    query.key(), new Attempt(startedAt, environment.clock().moment()));
+            inFlight.remove(query.key());
         }
-        if (answer != null) {
-            tell(answer);
+        if (result != null) {
+            submit(result);
         }
     }
 
-    /** Asks now, and waits for the answer. */
-    <T> T ask(Question<T> question) {
-        Observation.Answered<T> answer = sensors.ask(question, world.get());
-        tell(answer);
-        return answer.value();
+    /** Runs a query immediately and waits for its result. */
+    <T> T ask(Question<T> query) {
+        Observation.Answered<T> result = sensors.ask(query, world.get());
+        submit(result);
+        return result.value();
     }
 
-    /** Asks them all at the same time, and waits for the answers. */
-    void askAll(List<Question<?>> questions) {
-        var _ = ports.threads().<Question<?>, Object>map(questions, question -> ask(question));
+    /** Runs the queries in parallel and waits for all results. */
+    void askAll(List<Question<?>> queries) {
+        var _ = environment.threads().<Question<?>, Object>map(queries, query -> ask(query));
     }
 
-    /** An interrupted sensor finds everything silent. */
-    private void tell(Observation.Answered<?> answer) {
+    /** Discards the result of an interrupted sensor, which would wrongly report everything as unreachable. */
+    private void submit(Observation.Answered<?> result) {
         if (!Thread.currentThread().isInterrupted()) {
-            world.tell(answer);
+            world.tell(result);
         }
     }
 

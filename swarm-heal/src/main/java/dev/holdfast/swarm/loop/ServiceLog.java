@@ -14,16 +14,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs how a heal has ended, and when the services are whole again. Only the thread of the rounds calls it. */
+/**
+ * Logs two milestones, each only once: the end of the recovery after a heal, and the first service check without
+ * faults after a change in the Swarm. Must be used only from the reconciler's thread.
+ */
 final class ServiceLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceLog.class);
 
     private final Journal journal;
-    private @Nullable Moment judged;
-    private Optional<Instant> lastRound = Optional.empty();
-    private Optional<Moment> listed = Optional.empty();
-    private boolean whole;
+    /** The start time of the last heal whose end has been handled. */
+    private @Nullable Moment lastFinishedHeal;
+
+    private Optional<Instant> lastCheckedAt = Optional.empty();
+    private Optional<Moment> lastListedAt = Optional.empty();
+    private boolean loggedHealthy;
 
     ServiceLog(Journal journal) {
         this.journal = journal;
@@ -32,33 +37,38 @@ final class ServiceLog {
     void tell(Round round) {
         World world = round.world();
         Recovery.of(world)
-                .filter(recovery -> !recovery.entry().begun().equals(judged))
-                .ifPresent(recovery -> noteEnd(recovery, world));
-        Optional<Instant> checked = ServiceHealth.lastRound(world);
-        Optional<Moment> latest = world.answers().to(new Question.Services()).map(Timed::seen);
-        whole &= checked.isPresent();
-        if (checked.isPresent() && !whole && !(checked.equals(lastRound) && latest.equals(listed))) {
-            lastRound = checked;
-            listed = latest;
+                .filter(recovery -> !recovery.entry().begun().equals(lastFinishedHeal))
+                .ifPresent(recovery -> noteIfFinished(recovery, world));
+        Optional<Instant> checkedAt = ServiceHealth.lastRound(world);
+        Optional<Moment> listedAt = world.answers().to(new Question.Services()).map(Timed::seen);
+        if (checkedAt.isEmpty()) {
+            // The services have not been checked since the Swarm last changed.
+            loggedHealthy = false;
+            return;
+        }
+        boolean hasNewData = !checkedAt.equals(lastCheckedAt) || !listedAt.equals(lastListedAt);
+        if (!loggedHealthy && hasNewData) {
+            lastCheckedAt = checkedAt;
+            lastListedAt = listedAt;
             ServiceHealth.of(world)
                     .filter(health -> health.faults().isEmpty())
-                    .ifPresent(health -> tellWhole(health, world));
+                    .ifPresent(health -> logHealthy(health, world));
         }
     }
 
-    private void noteEnd(Recovery recovery, World world) {
+    private void noteIfFinished(Recovery recovery, World world) {
         if (!world.hasLeader() || world.history().running().isPresent() || recovery.phase() != Recovery.Phase.DONE) {
             return;
         }
-        judged = recovery.entry().begun();
-        // An earlier run of the agent has noted a recovery that it finished.
+        lastFinishedHeal = recovery.entry().begun();
+        // A recovery that finished before this agent started has been noted by the previous run.
         if (world.timers().started().isBefore(recovery.lastProgress())) {
             journal.note("healed", "quorum healed, this node leads; the services restart now and are not checked yet");
         }
     }
 
-    private void tellWhole(ServiceHealth health, World world) {
-        whole = true;
+    private void logHealthy(ServiceHealth health, World world) {
+        loggedHealthy = true;
         health.notChecked().forEach(text -> LOG.info("Swarm: {}", text));
         LOG.info(
                 "Swarm: the services {}, {} s after the last change of the nodes",

@@ -1,4 +1,7 @@
-/** The one loop of healing: sensors, world, rules, gate, executor. Start at {@link dev.holdfast.swarm.loop.Reconciler}. */
+/**
+ * The control loop that heals the Swarm: it schedules queries, evaluates the rules on their results, and
+ * executes the admitted actions. Start at {@link dev.holdfast.swarm.loop.Reconciler}.
+ */
 @NullMarked
 package dev.holdfast.swarm.loop;
 

@@ -14,22 +14,22 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Meets the services as a client on this host does. */
-record ClientSensor(ServiceGateway engine, ManagerProbe probe, Threads threads) {
+/** Checks that the services are usable, by connecting to their published ports as a client on this host would. */
+record ClientSensor(ServiceGateway docker, ManagerProbe probe, Threads threads) {
 
     /**
-     * The mesh takes turns between its tasks, so one connection does not find a dead one. But a server such as sshd locks
-     * a source out after many connections, and in the mesh all clients have the same source. So only the own port gets
-     * more: one for each task, up to this limit.
+     * The routing mesh balances connections across tasks, so a single connection can miss a dead task. However,
+     * servers such as sshd block a source address after many connections, and behind the mesh all clients share one
+     * source address. So only the local node's port gets extra connections: one per task, up to this limit.
      */
-    private static final int MORE_MESH_TRIES = 7;
+    private static final int MAX_EXTRA_CONNECTIONS = 7;
 
-    /** Takes a few seconds. */
-    List<CheckResult> check(SwarmSnapshot seen, Workload all) {
+    /** Checks all published ports and the standalone containers. Takes a few seconds. */
+    List<CheckResult> check(SwarmSnapshot snapshot, Workload workload) {
         Set<CheckResult> checks = new LinkedHashSet<>(threads.map(
-                PortCheck.of(seen, all),
-                port -> port.obstacle().orElseGet(() -> port.result(connect(port, seen.nodeId())))));
-        checks.addAll(engine.checkStandalone());
+                PortCheck.of(snapshot, workload),
+                port -> port.obstacle().orElseGet(() -> port.result(connect(port, snapshot.nodeId())))));
+        checks.addAll(docker.checkStandalone());
         return List.copyOf(checks);
     }
 
@@ -42,11 +42,12 @@ record ClientSensor(ServiceGateway engine, ManagerProbe probe, Threads threads) 
         if (!target.port().ingress() || !target.node().id().equals(ownNodeId)) {
             return Outcome.ACCEPTS;
         }
+        // If the forwarding rule is missing, the connection ends at the socket with which Docker reserves the port.
         if (probe.endsHere(endpoint)) {
             return Outcome.ENDS_HERE;
         }
-        return IntStream.range(0, Math.min(target.tasks(), MORE_MESH_TRIES)).allMatch(_ -> probe.answers(endpoint))
-                ? Outcome.ACCEPTS
-                : Outcome.LOSSY;
+        int extraConnections = Math.min(target.tasks(), MAX_EXTRA_CONNECTIONS);
+        boolean allAccepted = IntStream.range(0, extraConnections).allMatch(_ -> probe.answers(endpoint));
+        return allAccepted ? Outcome.ACCEPTS : Outcome.LOSSY;
     }
 }

@@ -27,97 +27,108 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Gathers the evidence for a force. Each answer takes about two seconds at most. */
-record ForceSensors(Ports ports, World world) {
+/**
+ * Runs the queries that decide whether {@code docker swarm init --force-new-cluster} is safe: are the other
+ * managers really down, or is this host the one that is cut off? Most queries take at most two seconds.
+ */
+record ForceSensors(Ports environment, World world) {
     LocalFacts local() {
-        SwarmGateway engine = ports.swarm();
+        SwarmGateway docker = environment.swarm();
         return new LocalFacts(
-                ports.uptime().sinceBoot(),
-                engine.lastIndex(),
-                engine.freeBytes(),
-                engine.isKeyEncrypted(),
-                moved(),
+                environment.uptime().sinceBoot(),
+                docker.lastIndex(),
+                docker.freeBytes(),
+                docker.isKeyEncrypted(),
+                findAddressChange(),
                 Manager.endpoints(world.membership().others())
-                        .flatMap(manager -> Stream.ofNullable(detour(manager)))
+                        .flatMap(manager -> Stream.ofNullable(findDetour(manager)))
                         .toList());
     }
 
-    private LocalFacts.@Nullable AddressChange moved() {
-        InetAddress known =
+    private LocalFacts.@Nullable AddressChange findAddressChange() {
+        InetAddress swarmAddress =
                 world.ownManager().map(Manager::endpoint).map(Endpoint::address).orElse(ownAddress());
         Set<InetAddress> vips = world.settings().swarm().vips();
-        if (known == null || vips.contains(known)) {
+        if (swarmAddress == null || vips.contains(swarmAddress)) {
             return null;
         }
-        LocalAddresses.Source now = ports.addresses().replacementFor(known, vips);
-        return now == null ? null : new LocalFacts.AddressChange(known, now.address(), now.interfaceName());
+        LocalAddresses.Source replacement = environment.addresses().replacementFor(swarmAddress, vips);
+        return replacement == null
+                ? null
+                : new LocalFacts.AddressChange(swarmAddress, replacement.address(), replacement.interfaceName());
     }
 
+    /** Probes a manager directly and, in parallel, through every present peer. */
     Sightings.Probe probe(Endpoint manager) {
         List<AgentReport> agents = world.heard(Hosts.PRESENT);
         List<Supplier<Reach>> probes = new ArrayList<>();
-        agents.forEach(other -> probes.add(() -> ports.peers()
-                        .ask(other.agent(), new PeerRequest.Reach(manager), Sensors.PEER_TIMEOUT)
-                        .equals(new PeerReply.Reached(true))
-                ? Reach.ANSWERS
-                : Reach.SILENT));
-        probes.add(() -> ports.managers().ask(manager));
-        List<Reach> results = ports.threads().map(probes, Supplier::get);
+        agents.forEach(peer -> probes.add(() -> probeThrough(peer.agent(), manager)));
+        probes.add(() -> environment.managers().ask(manager));
+        List<Reach> results = environment.threads().map(probes, Supplier::get);
         return new Sightings.Probe(
                 results.getLast(),
                 IntStream.range(0, agents.size())
                         .filter(i -> results.get(i) == Reach.ANSWERS)
                         .mapToObj(i -> agents.get(i).agent())
                         .toList(),
-                detour(manager));
+                findDetour(manager));
     }
 
-    /** Takes ten seconds if the program accepts the connection and then says nothing. */
+    private Reach probeThrough(String agent, Endpoint manager) {
+        PeerReply reply = environment.peers().ask(agent, new PeerRequest.Reach(manager), Sensors.PEER_TIMEOUT);
+        return reply.equals(new PeerReply.Reached(true)) ? Reach.ANSWERS : Reach.SILENT;
+    }
+
+    /** Returns true if the Swarm's CA is unknown. Takes ten seconds if the TLS handshake hangs. */
     boolean isManager(Endpoint manager) {
         ClusterFacts cluster = world.cluster();
         if (cluster == null || cluster.trustRoot() == null) {
             return true;
         }
-        return ports.managers().answers(manager)
-                && ports.managers()
+        return environment.managers().answers(manager)
+                && environment
+                        .managers()
                         .isManagerOf(new SwarmCa(cluster.id(), cluster.trustRoot()), manager, world.nodeId());
     }
 
-    private Sightings.@Nullable Route detour(Endpoint manager) {
-        InetAddress own = ownAddress();
-        InetAddress other = manager.address();
-        if (own == null || other == null || !ports.addresses().lacksRouteVia(other, own)) {
+    /** Returns the route to the manager if that route does not use the Swarm's network interface. */
+    private Sightings.@Nullable Route findDetour(Endpoint manager) {
+        InetAddress localAddress = ownAddress();
+        InetAddress remoteAddress = manager.address();
+        if (localAddress == null
+                || remoteAddress == null
+                || !environment.addresses().lacksRouteVia(remoteAddress, localAddress)) {
             return null;
         }
-        LocalAddresses.Source source = ports.addresses().sourceFor(other);
+        LocalAddresses.Source source = environment.addresses().sourceFor(remoteAddress);
         return source == null
                 ? new Sightings.Route(manager, "", null)
                 : new Sightings.Route(manager, source.interfaceName(), source.address());
     }
 
     Witness.Answer witness(Witness witness) {
-        // The engine may be down during a split.
-        InetAddress own = ownAddress();
-        return ports.witnesses()
-                .ask(
-                        witness,
-                        own != null
-                                ? own
-                                : AdvertiseAddress.literal(
-                                        world.memory().roles().own().address()));
+        InetAddress localAddress = ownAddress();
+        if (localAddress == null) {
+            // Docker may be down during a partition, so fall back to the last known address.
+            localAddress = AdvertiseAddress.literal(world.memory().roles().own().address());
+        }
+        return environment.witnesses().ask(witness, localAddress);
     }
 
     OneWayCut.Deaf rivals() {
         return new OneWayCut.Deaf(
-                deaf(ports.managers().rivals()), deaf(world.memory().cut().fromEarlierRun(world)));
+                filterUnreachable(environment.managers().rivals()),
+                filterUnreachable(world.memory().cut().fromEarlierRun(world)));
     }
 
-    private List<InetAddress> deaf(List<InetAddress> routers) {
-        return ports.threads().filter(routers, router -> !ports.managers().hostAnswers(router));
+    private List<InetAddress> filterUnreachable(List<InetAddress> routers) {
+        return environment
+                .threads()
+                .filter(routers, router -> !environment.managers().hostAnswers(router));
     }
 
     private @Nullable InetAddress ownAddress() {
-        SwarmSnapshot seen = world.engine().snapshot();
-        return seen == null ? null : AdvertiseAddress.literal(seen.nodeAddress());
+        SwarmSnapshot snapshot = world.engine().snapshot();
+        return snapshot == null ? null : AdvertiseAddress.literal(snapshot.nodeAddress());
     }
 }

@@ -13,87 +13,111 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Whether this host can join its Swarm now. Other agents may lie, so their answers are checked against the saved join tokens and the Swarm's CA. */
+/**
+ * The result of asking other agents to readmit this host to its Swarm. Peers are not trusted: their replies are
+ * verified against the saved join tokens, and the managers that they name against the Swarm's CA.
+ */
 public sealed interface JoinAccess {
-    /** The most managers to try. */
+    /** The maximum number of managers to probe. */
     int MAX_MANAGERS = 9;
 
-    /** The saved token is still valid, and these managers have proven who they are. */
+    /** The host may join: the saved token is still valid, and the managers have presented valid certificates. */
     record Open(Secret token, List<Endpoint> managers) implements JoinAccess {}
 
-    /** It can't. */
+    /** The host cannot join now, for the reason given by the plan. */
     record Closed(Plan plan) implements JoinAccess {}
 
-    /** {@return what bars the way back} The token stays here. */
-    static Optional<Plan> obstacle(Ports ports, Question.WayBack way) {
-        if (!way.reachFirst().isEmpty()
-                && filter(ports, way.reachFirst(), ports.managers()::answers).isEmpty()) {
+    /** Returns what prevents the join, if anything. Unlike {@link #find}, this does not expose the join token. */
+    static Optional<Plan> obstacle(Ports environment, Question.WayBack query) {
+        if (!query.reachFirst().isEmpty()
+                && probeAll(environment, query.reachFirst(), environment.managers()::answers)
+                        .isEmpty()) {
             return Optional.of(new Plan.Refuse(
                     Reason.MANAGERS_OUT_OF_REACH,
-                    "is the interface of " + way.former().address() + " down?"));
+                    "is the interface of " + query.former().address() + " down?"));
         }
-        return switch (find(ports, way.former(), way.agents())) {
+        return switch (find(environment, query.former(), query.agents())) {
             case Closed(Plan plan) -> Optional.of(plan);
             case Open _ -> Optional.empty();
         };
     }
 
-    /** Asks one agent after the other. The first one's refusal is the one to tell. */
-    static JoinAccess find(Ports ports, OwnNode former, List<String> agents) {
-        JoinAccess first = null;
+    /** Asks the agents in turn until one grants access. If none does, returns the first denial. */
+    static JoinAccess find(Ports environment, OwnNode formerNode, List<String> agents) {
+        JoinAccess firstDenial = null;
         for (String agent : agents) {
-            JoinAccess access = ask(ports, former, agent);
+            JoinAccess access = requestFrom(environment, formerNode, agent);
             if (access instanceof Open) {
                 return access;
             }
-            first = first == null ? access : first;
+            firstDenial = firstDenial == null ? access : firstDenial;
         }
-        return first == null ? closed(Reason.NOT_READMITTED, "no other agent sees a leader of this cluster") : first;
+        return firstDenial == null
+                ? denied(Reason.NOT_READMITTED, "no other agent sees a leader of this cluster")
+                : firstDenial;
     }
 
-    private static JoinAccess ask(Ports ports, OwnNode former, String agent) {
-        String trustRoot = former.cluster() == null ? null : former.cluster().trustRoot();
+    private static JoinAccess requestFrom(Ports environment, OwnNode formerNode, String agent) {
+        String trustRoot =
+                formerNode.cluster() == null ? null : formerNode.cluster().trustRoot();
         if (trustRoot == null) {
-            return closed(Reason.AUTHORITY_UNKNOWN, "");
+            return denied(Reason.AUTHORITY_UNKNOWN, "");
         }
-        JoinTokens tokens = SavedJoinTokens.load(ports);
+        JoinTokens tokens = SavedJoinTokens.load(environment);
         if (tokens == null) {
-            return closed(Reason.JOIN_TOKEN_MISSING, "");
+            return denied(Reason.JOIN_TOKEN_MISSING, "");
         }
-        PeerReply reply = ports.peers().ask(agent, tokens.request(former.id()), Sensors.PEER_TIMEOUT);
+        PeerReply reply = environment.peers().ask(agent, tokens.request(formerNode.id()), Sensors.PEER_TIMEOUT);
         if (reply instanceof PeerReply.Refused refused && refused.reason().equals(Reason.JOIN_TOKEN_ROTATED.label())) {
-            return closed(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
+            return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
         }
         if (reply instanceof PeerReply.Refused(String reason, String detail)
                 && reason.equals(Reason.CHANGE_UNDER_WAY.label())) {
             return new Closed(new Plan.Wait(
                     Reason.CHANGE_UNDER_WAY,
                     agent + ": " + detail,
-                    ports.clock().moment()));
+                    environment.clock().moment()));
         }
         if (!(reply instanceof PeerReply.Admitted admitted)) {
-            return closed(Reason.NOT_READMITTED, agent + ": " + reply.objection());
+            return denied(Reason.NOT_READMITTED, agent + ": " + reply.objection());
         }
-        if (!tokens.verifies(former.id(), admitted)) {
-            return closed(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
+        if (!tokens.verifies(formerNode.id(), admitted)) {
+            return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
         }
-        Secret token = tokens.forRole(admitted.asManager() && former.manager());
-        List<Endpoint> managers = admitted.managers();
-        SwarmCa authority = new SwarmCa(former.clusterId(), trustRoot);
-        List<Endpoint> answering = filter(ports, managers, ports.managers()::answers);
-        List<Endpoint> proven =
-                filter(ports, answering, one -> ports.managers().isManagerOf(authority, one, former.id()));
-        if (proven.isEmpty() && !answering.isEmpty()) {
-            return closed(Reason.ANOTHER_SWARM, "as " + agent + " says");
-        }
-        return proven.isEmpty() ? closed(Reason.MANAGERS_OUT_OF_REACH, managers.toString()) : new Open(token, proven);
+        Secret token = tokens.forRole(admitted.asManager() && formerNode.manager());
+        return verifyManagers(
+                environment,
+                formerNode,
+                new SwarmCa(formerNode.clusterId(), trustRoot),
+                agent,
+                new Open(token, admitted.managers()));
     }
 
-    private static List<Endpoint> filter(Ports ports, List<Endpoint> managers, Predicate<Endpoint> wanted) {
-        return ports.threads().filter(managers.stream().limit(MAX_MANAGERS).toList(), wanted);
+    /** Narrows the agent's offer to the managers that are reachable and have a certificate from the Swarm's CA. */
+    private static JoinAccess verifyManagers(
+            Ports environment, OwnNode formerNode, SwarmCa authority, String agent, Open offer) {
+        List<Endpoint> managers = offer.managers();
+        List<Endpoint> reachable = probeAll(environment, managers, environment.managers()::answers);
+        List<Endpoint> verified = probeAll(
+                environment,
+                reachable,
+                manager -> environment.managers().isManagerOf(authority, manager, formerNode.id()));
+        if (reachable.isEmpty()) {
+            return denied(Reason.MANAGERS_OUT_OF_REACH, managers.toString());
+        }
+        if (verified.isEmpty()) {
+            return denied(Reason.ANOTHER_SWARM, "as " + agent + " says");
+        }
+        return new Open(offer.token(), verified);
     }
 
-    private static JoinAccess closed(Reason reason, String detail) {
+    private static List<Endpoint> probeAll(Ports environment, List<Endpoint> managers, Predicate<Endpoint> probe) {
+        return environment
+                .threads()
+                .filter(managers.stream().limit(MAX_MANAGERS).toList(), probe);
+    }
+
+    private static JoinAccess denied(Reason reason, String detail) {
         return new Closed(new Plan.Refuse(reason, detail));
     }
 }

@@ -21,214 +21,238 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the specs that change while a manager is lost, and tells after a force which of those changes are missing. Specs may hold
- * passwords: they go to {@value #FILE} and to root's {@code holdfast dropped}, and nowhere else. On a good day there is no such file. Thread-safe.
+ * Archives the specs of services, secrets, configs and networks that change while a manager is lost. If that
+ * manager forces a new cluster and then reconnects, Docker replaces the Swarm's state with the manager's older
+ * state and drops those changes. The archive then reports which changes are missing, so that an operator can
+ * redeploy them.
+ *
+ * <p>Specs may contain passwords. They are written only to {@value #FILE} and shown only to root, by
+ * {@code holdfast dropped}. The file does not exist in a healthy cluster. Thread-safe.
  */
 public final class KeptSpecs {
     /** The file in the state folder; only its owner can read it. */
     public static final String FILE = "kept-specs.json";
 
-    /** The leader notices a loss late, so the changes of this time before it count too. */
-    private static final Duration BEFORE_LOSS = Duration.ofMinutes(2);
-    /** Beyond these limits, changes are only named, and then not even that. */
+    /** The leader notices a loss late, so changes made up to this long before it are archived too. */
+    private static final Duration LOSS_DETECTION_DELAY = Duration.ofMinutes(2);
+    /** The limit on the total size of the archived specs. Beyond it, changes are recorded without their specs. */
     private static final int MAX_SPEC_CHARS = 1 << 20;
 
     private static final int MAX_CHANGES = 2_000;
 
+    private static final Comparator<DroppedChange> REDEPLOY_ORDER = Comparator.comparingInt(KeptSpecs::redeployRank)
+            .thenComparing(DroppedChange::kind)
+            .thenComparing(DroppedChange::name);
     /**
-     * One change.
+     * A change to one object.
      *
-     * @param before the fingerprint; null if there was no such object
-     * @param after null if it was removed
+     * @param summary the object's kind and name, and how it changed
+     * @param oldFingerprint the fingerprint before the change; absent if the object was not known
+     * @param newSpec the spec after the change; absent if the object was removed
      */
-    public record Change(
-            DroppedChange what,
-            @Nullable String before,
-            @Nullable Spec after,
+    record Change(DroppedChange summary, Optional<String> oldFingerprint, Optional<Spec> newSpec, Instant at) {
 
-            Instant at) {
-        private boolean isInEffect(@Nullable String fingerprint) {
-            if (after == null || fingerprint == null) {
-                return after == null && fingerprint == null;
+        /** Returns whether the Swarm reflects this change, given the object's fingerprint if the object exists. */
+        private boolean isInEffect(Optional<String> fingerprint) {
+            if (newSpec.isEmpty() || fingerprint.isEmpty()) {
+                return newSpec.isEmpty() && fingerprint.isEmpty();
             }
-            // Nobody can tell whether a new secret has the same content.
-            return what.kind().isSecret() ? !fingerprint.equals(before) : fingerprint.equals(after.fingerprint());
+            if (summary.kind().isSecret()) {
+                // Docker never reveals a secret's content, so any replacement of the old secret counts.
+                return !fingerprint.equals(oldFingerprint);
+            }
+            return fingerprint.equals(newSpec.map(Spec::fingerprint));
         }
 
-        private int chars() {
-            return after == null || after.json() == null
-                    ? 0
-                    : after.json().reveal().length();
+        private Optional<Secret> json() {
+            return newSpec.map(Spec::json);
+        }
+
+        private int jsonLength() {
+            return json().map(json -> json.reveal().length()).orElse(0);
+        }
+
+        private Change withoutJson() {
+            return new Change(summary, oldFingerprint, newSpec.map(Spec::withoutJson), at);
         }
     }
 
     /**
-     * All maps are by {@link DroppedChange#subject}.
+     * The content of the file. All maps are keyed by {@link DroppedChange#subject}.
      *
-     * @param known what the last look found, without the specs
-     * @param away whether a manager was lost then
-     * @param noticed names the force that made {@code dropped}
+     * @param objects the objects that the last scan found, without their JSON
+     * @param managerLost whether a manager was lost during the last scan
+     * @param changes the changes that a future force could drop
+     * @param forceNoticedAt identifies the force that {@code dropped} belongs to
+     * @param dropped the changes that this force dropped and that are still missing
      */
-    private record Book(
+    record State(
             String clusterId,
-            Map<String, Spec> known,
-            boolean away,
+            Map<String, Spec> objects,
+            boolean managerLost,
             Map<String, Change> changes,
-            Instant noticed,
+            Instant forceNoticedAt,
             Map<String, Change> dropped) {
-        static final Book EMPTY = new Book("", Map.of(), false, Map.of(), Instant.EPOCH, Map.of());
+        static final State INITIAL = new State("", Map.of(), false, Map.of(), Instant.EPOCH, Map.of());
     }
 
-    private final Ports ports;
-    private @Nullable Book book;
-    private @Nullable Book onDisk;
+    private final Ports environment;
+    private @Nullable State state;
+    private @Nullable State onDisk;
 
-    KeptSpecs(Ports ports) {
-        this.ports = ports;
+    KeptSpecs(Ports environment) {
+        this.environment = environment;
     }
 
-    /** {@return the spec of a change that is still missing} */
+    /** Returns the JSON spec of a dropped change, if it was archived. */
     public synchronized Optional<Secret> spec(String subject) {
-        return Optional.ofNullable(book().dropped().get(subject))
-                .map(Change::after)
-                .map(Spec::json);
+        return Optional.ofNullable(state().dropped().get(subject)).flatMap(Change::json);
     }
 
-    private Book book() {
-        if (book == null) {
-            onDisk = ports.folder().loadOrNull(FILE, Book.class);
-            book = Objects.requireNonNullElse(onDisk, Book.EMPTY);
+    private State state() {
+        if (state == null) {
+            onDisk = environment.folder().loadOrNull(FILE, State.class);
+            state = Objects.requireNonNullElse(onDisk, State.INITIAL);
         }
-        return book;
+        return state;
     }
 
-    /** Reads all specs. {@return the missing changes, in an order in which they can be repeated} */
-    synchronized ApiReply<List<DroppedChange>> look(Question.Dropped question, World world) {
-        Book old = book().clusterId().equals(question.clusterId()) ? book() : Book.EMPTY;
-        boolean forced = question.open() && !question.noticed().equals(old.noticed());
-        boolean away = !question.lost().isEmpty();
-        Look look = new Look(old, world);
-        if (forced) {
-            look.dropped.putAll(old.changes());
-            look.changes.clear();
-        } else if (!question.open() && question.noticed().equals(old.noticed())) {
-            look.dropped.clear();
-        }
-        if (!old.away()) {
-            look.changes
-                    .values()
-                    .removeIf(change ->
-                            change.at().plus(BEFORE_LOSS).isBefore(world.now().wall()));
-        }
-        // An agent that starts while a manager is lost can't tell what has changed, so it keeps all.
-        boolean records = !forced && (away || !old.known().isEmpty());
-        return ports.administration()
-                .readSpecs(spec -> look.found(spec, records))
-                .map(healthy -> {
-                    // With a lost manager back, this may be its copy already. That must not pass for changes.
-                    if (forced || question.lost().stream().noneMatch(healthy::contains)) {
-                        look.end(records);
-                        keep(new Book(
-                                question.clusterId(),
-                                look.known,
-                                away,
-                                look.changes,
-                                question.noticed(),
-                                look.dropped));
-                    }
-                    return book().dropped().values().stream()
-                            .map(Change::what)
-                            .sorted(Comparator.comparingInt(KeptSpecs::rank)
-                                    .thenComparing(DroppedChange::kind)
-                                    .thenComparing(DroppedChange::name))
-                            .toList();
-                });
+    /** Scans all specs, updates the archive, and returns the dropped changes in an order suitable for redeploying. */
+    synchronized ApiReply<List<DroppedChange>> look(Question.Dropped query, World world) {
+        State previous = state().clusterId().equals(query.clusterId()) ? state() : State.INITIAL;
+        Scan scan = new Scan(previous, query, world.now().wall());
+        return environment.administration().readSpecs(scan::visit).map(healthyNodeIds -> {
+            // If a lost manager is back, the scan may have read its older state, which must not count as changes.
+            boolean lostManagerIsBack = query.lost().stream().anyMatch(healthyNodeIds::contains);
+            if (scan.newForce || !lostManagerIsBack) {
+                store(scan.finish());
+            }
+            return state().dropped().values().stream()
+                    .map(Change::summary)
+                    .sorted(REDEPLOY_ORDER)
+                    .toList();
+        });
     }
 
-    /** A removed service frees its ports for the others. What services use is removed last. */
-    private static int rank(DroppedChange change) {
+    /** Services are removed first, which frees their ports. The objects that services use are removed last. */
+    private static int redeployRank(DroppedChange change) {
         if (change.how() != How.REMOVED) {
             return 0;
         }
         return change.kind() == DroppedChange.Kind.SERVICE ? -1 : 1;
     }
 
-    private void keep(Book next) {
-        book = next;
-        if (next.away() || !next.dropped().isEmpty()) {
-            onDisk = next.equals(onDisk) || ports.folder().trySave(FILE, next) ? next : onDisk;
+    private void store(State next) {
+        state = next;
+        if (next.managerLost() || !next.dropped().isEmpty()) {
+            if (next.equals(onDisk) || environment.folder().trySave(FILE, next)) {
+                onDisk = next;
+            }
         } else if (onDisk != null) {
             try {
-                ports.folder().delete(FILE);
+                environment.folder().delete(FILE);
                 onDisk = null;
             } catch (IOException e) {
-                StateFolder.LOG.warn("Cannot delete {}: {}", ports.folder().pathOf(FILE), StateFolder.explain(e));
+                StateFolder.LOG.warn(
+                        "Cannot delete {}: {}", environment.folder().pathOf(FILE), StateFolder.explain(e));
             }
         }
     }
 
-    /** One pass over the specs. It holds only those that have changed. */
-    private static final class Look {
-        final Map<String, Spec> known = new TreeMap<>();
-        final Map<String, Change> changes;
-        final Map<String, Change> dropped;
-        private final Book old;
-        private final World world;
+    /** One pass over the Swarm's specs. To save memory, it retains only the JSON of specs that have changed. */
+    private static final class Scan {
+        private final State previous;
+        private final Question.Dropped query;
+        private final Instant now;
+        private final boolean newForce;
+        private final boolean managerLost;
+        private final boolean recordsChanges;
+        private final Map<String, Spec> objects = new TreeMap<>();
+        private final Map<String, Change> changes;
+        private final Map<String, Change> dropped;
 
-        Look(Book old, World world) {
-            this.old = old;
-            this.world = world;
-            this.changes = new TreeMap<>(old.changes());
-            this.dropped = new TreeMap<>(old.dropped());
-        }
+        Scan(State previous, Question.Dropped query, Instant now) {
+            this.previous = previous;
+            this.query = query;
+            this.now = now;
+            this.changes = new TreeMap<>(previous.changes());
+            this.dropped = new TreeMap<>(previous.dropped());
+            boolean sameForce = query.noticed().equals(previous.forceNoticedAt());
+            this.newForce = query.open() && !sameForce;
+            this.managerLost = !query.lost().isEmpty();
+            // An agent that starts while a manager is lost has no baseline, so it records every object as changed.
+            this.recordsChanges = !newForce && (managerLost || hasBaseline());
 
-        void found(Spec spec, boolean records) {
-            known.put(spec.subject(), spec.withoutJson());
-            if (records && !spec.withoutJson().equals(old.known().get(spec.subject()))) {
-                record(spec, spec);
+            if (newForce) {
+                dropped.putAll(changes);
+                changes.clear();
+            } else if (sameForce && !query.open()) {
+                dropped.clear();
+            }
+            if (!previous.managerLost()) {
+                changes.values()
+                        .removeIf(
+                                change -> change.at().plus(LOSS_DETECTION_DELAY).isBefore(now));
             }
         }
 
-        void end(boolean records) {
-            if (records) {
-                old.known().values().stream()
-                        .filter(spec -> !known.containsKey(spec.subject()))
-                        .forEach(spec -> record(spec, null));
+        void visit(Spec spec) {
+            objects.put(spec.subject(), spec.withoutJson());
+            if (recordsChanges && !spec.withoutJson().equals(previous.objects().get(spec.subject()))) {
+                recordChange(spec, Optional.of(spec));
+            }
+        }
+
+        /** Records the removed objects, forgets the dropped changes that were redeployed, and returns the new state. */
+        State finish() {
+            if (recordsChanges) {
+                previous.objects().values().stream()
+                        .filter(spec -> !objects.containsKey(spec.subject()))
+                        .forEach(spec -> recordChange(spec, Optional.empty()));
             }
             dropped.values()
-                    .removeIf(change ->
-                            change.isInEffect(fingerprint(known, change.what().subject())));
+                    .removeIf(change -> change.isInEffect(
+                            fingerprint(objects, change.summary().subject())));
+            return new State(query.clusterId(), objects, managerLost, changes, query.noticed(), dropped);
         }
 
-        private void record(Spec object, @Nullable Spec after) {
-            Change earlier = changes.remove(object.subject());
-            // While nobody is lost, every manager may have the earlier change.
-            String before = earlier != null && old.away() && !object.kind().isSecret()
-                    ? earlier.before()
-                    : Optional.ofNullable(fingerprint(old.known(), object.subject()))
-                            .orElse(earlier == null ? null : earlier.before());
-            How how =
-                    after == null ? How.REMOVED : before == null && !old.known().isEmpty() ? How.CREATED : How.CHANGED;
-            Change change = new Change(
-                    new DroppedChange(object.kind(), object.name(), how),
-                    before,
-                    after,
-                    world.now().wall());
-            int chars = Stream.concat(changes.values().stream(), dropped.values().stream())
-                    .mapToInt(Change::chars)
-                    .sum();
-            if (changes.size() + dropped.size() < MAX_CHANGES) {
-                changes.put(
-                        object.subject(),
-                        after == null || chars + change.chars() <= MAX_SPEC_CHARS
-                                ? change
-                                : new Change(change.what(), before, after.withoutJson(), change.at()));
+        private void recordChange(Spec object, Optional<Spec> newSpec) {
+            Optional<Change> earlier = Optional.ofNullable(changes.remove(object.subject()));
+            if (changes.size() + dropped.size() >= MAX_CHANGES) {
+                return;
             }
+            Optional<String> oldFingerprint = baselineFingerprint(object, earlier);
+            DroppedChange summary = new DroppedChange(object.kind(), object.name(), classify(oldFingerprint, newSpec));
+            Change change = new Change(summary, oldFingerprint, newSpec, now);
+            int usedChars = Stream.concat(changes.values().stream(), dropped.values().stream())
+                    .mapToInt(Change::jsonLength)
+                    .sum();
+            boolean fits = usedChars + change.jsonLength() <= MAX_SPEC_CHARS;
+            changes.put(object.subject(), fits ? change : change.withoutJson());
         }
 
-        private static @Nullable String fingerprint(Map<String, Spec> specs, String subject) {
-            Spec spec = specs.get(subject);
-            return spec == null ? null : spec.fingerprint();
+        /** Returns the fingerprint that the object presumably has on a lost manager. */
+        private Optional<String> baselineFingerprint(Spec object, Optional<Change> earlier) {
+            if (earlier.isPresent() && previous.managerLost() && !object.kind().isSecret()) {
+                return earlier.get().oldFingerprint();
+            }
+            // While no manager is lost, an earlier change may have reached all of them.
+            return fingerprint(previous.objects(), object.subject()).or(() -> earlier.flatMap(Change::oldFingerprint));
+        }
+
+        private How classify(Optional<String> oldFingerprint, Optional<Spec> newSpec) {
+            if (newSpec.isEmpty()) {
+                return How.REMOVED;
+            }
+            return oldFingerprint.isEmpty() && hasBaseline() ? How.CREATED : How.CHANGED;
+        }
+
+        private boolean hasBaseline() {
+            return !previous.objects().isEmpty();
+        }
+
+        private static Optional<String> fingerprint(Map<String, Spec> specs, String subject) {
+            return Optional.ofNullable(specs.get(subject)).map(Spec::fingerprint);
         }
     }
 }

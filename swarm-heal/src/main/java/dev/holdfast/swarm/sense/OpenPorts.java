@@ -7,29 +7,34 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Tries the published ports of other hosts, all at the same time. */
+/**
+ * Probes the published TCP ports of other hosts in parallel. Agents exchange the results to move a virtual
+ * address away from a host whose ports do not work.
+ */
 final class OpenPorts {
-    /** The mesh takes turns between its tasks, and some of them may just have died. */
-    private static final int TRIES = 3;
-    /** The hosts share a link, and a port whose packets are dropped delays the results of all others. */
+    /** The routing mesh balances connections across tasks, some of which may just have died. */
+    private static final int MAX_ATTEMPTS = 3;
+    /** Short, because the hosts share a LAN and one filtered port delays the results for all ports. */
     private static final Duration TIMEOUT = Duration.ofMillis(300);
 
     private OpenPorts() {}
 
-    static List<Serving.Sighting> of(Question.OpenPorts question, Ports ports) {
-        return ports.threads().map(question.hosts(), host -> {
-            List<Integer> answering =
-                    ports.threads().filter(host.ports(), port -> answers(new Endpoint(host.address(), port), ports));
+    static List<Serving.Sighting> of(Question.OpenPorts query, Ports environment) {
+        return environment.threads().map(query.hosts(), host -> {
+            List<Integer> openPorts = environment
+                    .threads()
+                    .filter(host.ports(), port -> isOpen(new Endpoint(host.address(), port), environment));
             return new Serving.Sighting(
                     host.address(),
-                    answering,
+                    openPorts,
                     host.ports().stream()
-                            .filter(port -> !answering.contains(port))
+                            .filter(port -> !openPorts.contains(port))
                             .toList());
         });
     }
 
-    private static boolean answers(Endpoint port, Ports ports) {
-        return IntStream.range(0, TRIES).anyMatch(_ -> ports.managers().answersWithin(port, TIMEOUT));
+    private static boolean isOpen(Endpoint endpoint, Ports environment) {
+        return IntStream.range(0, MAX_ATTEMPTS)
+                .anyMatch(_ -> environment.managers().answersWithin(endpoint, TIMEOUT));
     }
 }

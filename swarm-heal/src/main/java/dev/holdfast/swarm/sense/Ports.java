@@ -14,7 +14,21 @@ import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import java.util.random.RandomGenerator;
 
-/** Everything outside of the loop. A simulation replaces these, and nothing else. */
+/**
+ * All external dependencies of the healing loop. Tests and the simulation replace these and run the rest
+ * unchanged.
+ *
+ * @param swarm reads the local node's Swarm state, and forces a new cluster
+ * @param services reads and changes services and containers
+ * @param administration changes nodes and Swarm membership
+ * @param host restarts Docker and repairs kernel networking
+ * @param managers probes TCP ports of managers and other hosts
+ * @param witnesses probes the third parties whose reachability shows that this host is not isolated
+ * @param addresses this host's IP addresses and routes
+ * @param peers the channel to the other agents
+ * @param folder stores the journal and other persistent state
+ * @param threads runs background and parallel work
+ */
 public record Ports(
         SwarmGateway swarm,
         ServiceGateway services,

@@ -5,27 +5,30 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The copy of the join tokens with which a manager can rejoin. Docker tells them only while there is a leader. */
+/**
+ * Stores the Swarm's join tokens on disk, so that a manager that drops out can rejoin. They must be saved in
+ * advance because Docker returns them only while the Swarm has a leader.
+ */
 final class SavedJoinTokens {
     /** Like all files in the state folder, it is readable by its owner only. */
     private static final String FILE = "join-tokens";
 
     private SavedJoinTokens() {}
 
-    static @Nullable JoinTokens load(Ports ports) {
-        return ports.folder().loadOrNull(FILE, JoinTokens.class);
+    static @Nullable JoinTokens load(Ports environment) {
+        return environment.folder().loadOrNull(FILE, JoinTokens.class);
     }
 
-    /** {@return whether the file now has the engine's tokens} */
-    static boolean update(Ports ports) {
-        return ports.administration().tokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens)
-                && (tokens.equals(load(ports)) || ports.folder().trySave(FILE, tokens));
+    /** Fetches the tokens from Docker and saves them if they have changed. Returns whether the file is up to date. */
+    static boolean update(Ports environment) {
+        return environment.administration().tokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens)
+                && (tokens.equals(load(environment)) || environment.folder().trySave(FILE, tokens));
     }
 
-    /** {@return whether the file is gone} */
-    static boolean delete(Ports ports) {
+    /** Deletes the file if it exists. Returns false if that fails. */
+    static boolean delete(Ports environment) {
         try {
-            ports.folder().delete(FILE);
+            environment.folder().delete(FILE);
             return true;
         } catch (IOException e) {
             return false;

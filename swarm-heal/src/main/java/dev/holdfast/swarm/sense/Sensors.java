@@ -21,6 +21,7 @@ import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -29,140 +30,154 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Answers each {@link Question}. Blocks, but never for ever. Thread-safe. */
+/**
+ * Runs each {@link Question} by doing the I/O for it against Docker, the kernel or the network. Calls block, but
+ * all have timeouts. Thread-safe.
+ */
 public final class Sensors {
 
     /** Longer than another agent's own probe takes. */
     static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
 
-    private final Ports ports;
+    private final Ports environment;
     private final Journal journal;
     private final KeptSpecs keptSpecs;
 
-    public Sensors(Ports ports, Journal journal) {
-        this.ports = ports;
+    public Sensors(Ports environment, Journal journal) {
+        this.environment = environment;
         this.journal = journal;
-        this.keptSpecs = new KeptSpecs(ports);
+        this.keptSpecs = new KeptSpecs(environment);
     }
 
-    /** {@return the answer, with its times} */
+    /** Runs the query, and returns its result with the start and end times. */
     @SuppressWarnings("unchecked")
-    public <T> Observation.Answered<T> ask(Question<T> question, World world) {
-        Moment asked = ports.clock().moment();
+    public <T> Observation.Answered<T> ask(Question<T> query, World world) {
+        Moment requestedAt = environment.clock().moment();
         return new Observation.Answered<>(
-                question, (T) answer(question, world), asked, ports.clock().moment());
+                query,
+                (T) dispatch(query, world),
+                requestedAt,
+                environment.clock().moment());
     }
 
-    /** @param world for what is too large to be part of a question */
-    private Object answer(Question<?> question, World world) {
-        return switch (question) {
+    /** The {@code world} supplies inputs that are too large to be part of the query. */
+    private Object dispatch(Question<?> query, World world) {
+        return switch (query) {
             case Question.Poll _ -> poll();
             case Question.Disk _ -> journal.check();
-            case Question.Report(String agent) -> ports.peers().report(agent, PEER_TIMEOUT);
+            case Question.Report(String agent) -> environment.peers().report(agent, PEER_TIMEOUT);
             case Question.Ask(String agent, PeerRequest request) ->
-                ports.peers().ask(agent, request, PEER_TIMEOUT);
-            case Question.Addresses _ -> ports.addresses().current();
-            case Question.Containers _ -> ports.services().containers();
-            case Question.Services _ -> workload(ports.services());
+                environment.peers().ask(agent, request, PEER_TIMEOUT);
+            case Question.Addresses _ -> environment.addresses().current();
+            case Question.Containers _ -> environment.services().containers();
+            case Question.Services _ -> workload(environment.services());
 
-            // Before a force.
-            case Question.Local _ -> new ForceSensors(ports, world).local();
-            case Question.Probe(Endpoint manager) -> new ForceSensors(ports, world).probe(manager);
-            case Question.AskWitness(Witness witness) -> new ForceSensors(ports, world).witness(witness);
-            case Question.IsManager(Endpoint manager) -> new ForceSensors(ports, world).isManager(manager);
-            case Question.Rivals _ -> new ForceSensors(ports, world).rivals();
+            // Evidence for or against forcing a new cluster.
+            case Question.Local _ -> new ForceSensors(environment, world).local();
+            case Question.Probe(Endpoint manager) -> new ForceSensors(environment, world).probe(manager);
+            case Question.AskWitness(Witness witness) -> new ForceSensors(environment, world).witness(witness);
+            case Question.IsManager(Endpoint manager) -> new ForceSensors(environment, world).isManager(manager);
+            case Question.Rivals _ -> new ForceSensors(environment, world).rivals();
 
-            // After a force.
-            case Question.Listens _ -> listens(world.engine().snapshot());
-            case Question.Networks _ -> withLeader(world).then(this::overlay);
-            case Question.Clients _ -> withLeader(world).then(this::clients);
-            case Question.Standalone _ -> ports.services().standalone();
-            case Question.DaemonStatus _ -> ports.services().daemon();
-            case Question.GossipPeers _ -> ports.services().gossipPeers();
+            // Recovery after a force.
+            case Question.Listens _ -> listensOnGossipPort(world.engine().snapshot());
+            case Question.Networks _ -> requireLeader(world).then(this::inspectOverlay);
+            case Question.Clients _ -> requireLeader(world).then(this::checkAsClient);
+            case Question.Standalone _ -> environment.services().standalone();
+            case Question.DaemonStatus _ -> environment.services().daemon();
+            case Question.GossipPeers _ -> environment.services().gossipPeers();
             case Question.Drained(String healer) ->
-                RejoinGossip.objection(ports.peers().ask(healer, new PeerRequest.Drain(), PEER_TIMEOUT), world.now());
-            case Question.Connect(Endpoint to) -> ports.managers().answers(to);
-            case Question.Stalled _ ->
-                Manager.endpoints(world.managers())
-                        .filter(ports.host()::isStalled)
-                        .collect(Collectors.toSet());
-            case Question.LinksDown _ -> ports.host().linksDown();
-            case Question.LinkDown(int index) -> ports.host().linksDown().containsKey(index);
+                RejoinGossip.objection(
+                        environment.peers().ask(healer, new PeerRequest.Drain(), PEER_TIMEOUT), world.now());
+            case Question.Connect(Endpoint endpoint) -> environment.managers().answers(endpoint);
+            case Question.Stalled _ -> findStalledManagers(world);
+            case Question.LinksDown _ -> environment.host().linksDown();
+            case Question.LinkDown(int index) -> environment.host().linksDown().containsKey(index);
 
-            // The managers.
-            case Question.Port(Endpoint manager) -> ports.managers().ask(manager);
+            // Manager membership and rejoining.
+            case Question.Port(Endpoint manager) -> environment.managers().ask(manager);
             case Question.Dropped dropped -> keptSpecs.look(dropped, world);
 
-            case Question.Inventory _ -> ports.administration().inventory();
-            case Question.Setup _ -> ports.administration().setup();
-            case Question.NewAddress(String old) ->
-                Optional.ofNullable(AdvertiseAddress.literal(old))
-                        .map(lost -> ports.addresses()
-                                .replacementFor(lost, world.settings().swarm().vips()))
-                        .map(source -> source.address());
+            case Question.Inventory _ -> environment.administration().inventory();
+            case Question.Setup _ -> environment.administration().setup();
+            case Question.NewAddress(String oldAddress) -> findReplacementAddress(oldAddress, world);
             case Question.JoinTokensSynced(boolean keep) ->
-                keep ? SavedJoinTokens.update(ports) : SavedJoinTokens.delete(ports);
-            case Question.WayBack way -> JoinAccess.obstacle(ports, way);
+                keep ? SavedJoinTokens.update(environment) : SavedJoinTokens.delete(environment);
+            case Question.WayBack request -> JoinAccess.obstacle(environment, request);
 
             // Data.
-            case Question.LivingNodes _ -> livingNodes(world.memory().tasks());
+            case Question.LivingNodes _ -> findReachableNodes(world.memory().tasks());
 
             // Addresses of services.
-            case Question.Claimants _ -> ports.services().claimants();
-            case Question.OpenPorts open -> OpenPorts.of(open, ports);
+            case Question.Claimants _ -> environment.services().claimants();
+            case Question.OpenPorts probe -> OpenPorts.of(probe, environment);
         };
     }
 
+    private Set<Endpoint> findStalledManagers(World world) {
+        return Manager.endpoints(world.managers())
+                .filter(environment.host()::isStalled)
+                .collect(Collectors.toSet());
+    }
+
+    private Optional<InetAddress> findReplacementAddress(String oldAddress, World world) {
+        return Optional.ofNullable(AdvertiseAddress.literal(oldAddress))
+                .map(lost -> environment
+                        .addresses()
+                        .replacementFor(lost, world.settings().swarm().vips()))
+                .map(source -> source.address());
+    }
+
     private Engine.Reading poll() {
-        SwarmGateway engine = ports.swarm();
+        SwarmGateway docker = environment.swarm();
         return new Engine.Reading(
-                SwarmClassifier.classify(engine.observe(), ports.clock().nanos()),
-                engine.dataFolder(),
-                engine.hasLiveRestore());
+                SwarmClassifier.classify(docker.observe(), environment.clock().nanos()),
+                docker.dataFolder(),
+                docker.hasLiveRestore());
     }
 
-    /** A node without an address has no port to miss. */
-    private boolean listens(@Nullable SwarmSnapshot seen) {
-        return seen == null
-                || seen.nodeAddress().isEmpty()
-                || ports.managers().listensHere(new Endpoint(seen.nodeAddress(), Endpoint.GOSSIP_PORT));
+    /** Returns true for a node without an address, which is not expected to listen. */
+    private boolean listensOnGossipPort(@Nullable SwarmSnapshot snapshot) {
+        return snapshot == null
+                || snapshot.nodeAddress().isEmpty()
+                || environment.managers().listensHere(new Endpoint(snapshot.nodeAddress(), Endpoint.GOSSIP_PORT));
     }
 
-    private static ApiReply<SwarmSnapshot> withLeader(World world) {
+    private static ApiReply<SwarmSnapshot> requireLeader(World world) {
         return world.engine()
                 .withLeader()
                 .<ApiReply<SwarmSnapshot>>map(ApiReply.Ok::new)
                 .orElseGet(ApiReply.NotAsked::new);
     }
 
-    private ApiReply<Overlay> overlay(SwarmSnapshot seen) {
-        ServiceGateway engine = ports.services();
-        return engine.loadBalancers(seen.nodeAddress())
-                .then(all -> engine.gossipPeers().map(peers -> new Overlay(peers, Set.copyOf(all))));
+    private ApiReply<Overlay> inspectOverlay(SwarmSnapshot snapshot) {
+        ServiceGateway docker = environment.services();
+        return docker.loadBalancers(snapshot.nodeAddress())
+                .then(balancers -> docker.gossipPeers().map(peers -> new Overlay(peers, Set.copyOf(balancers))));
     }
 
-    /** Lists the tasks anew, because one that has moved would look like a fault. */
-    private ApiReply<List<CheckResult>> clients(SwarmSnapshot seen) {
-        ClientSensor client = new ClientSensor(ports.services(), ports.managers(), ports.threads());
-        return workload(ports.services()).map(all -> client.check(seen, all));
+    /** Lists the tasks afresh, because a task that has moved since the last listing would look like a fault. */
+    private ApiReply<List<CheckResult>> checkAsClient(SwarmSnapshot snapshot) {
+        ClientSensor client = new ClientSensor(environment.services(), environment.managers(), environment.threads());
+        return workload(environment.services()).map(workload -> client.check(snapshot, workload));
     }
 
-    private Set<String> livingNodes(TaskMap map) {
-        List<TaskMap.Node> others = map.nodes().values().stream()
+    private Set<String> findReachableNodes(TaskMap taskMap) {
+        List<TaskMap.Node> others = taskMap.nodes().values().stream()
                 .filter(node ->
-                        !node.id().equals(map.nodeId()) && !node.address().isEmpty())
+                        !node.id().equals(taskMap.nodeId()) && !node.address().isEmpty())
                 .toList();
-        Predicate<TaskMap.Node> lives =
-                node -> ports.managers().answers(new Endpoint(node.address(), Endpoint.GOSSIP_PORT));
-        return ports.threads().filter(others, lives).stream()
+        Predicate<TaskMap.Node> isReachable =
+                node -> environment.managers().answers(new Endpoint(node.address(), Endpoint.GOSSIP_PORT));
+        return environment.threads().filter(others, isReachable).stream()
                 .map(TaskMap.Node::id)
                 .collect(Collectors.toSet());
     }
 
-    /** {@return the answer to {@link Question.Services}} */
-    public static ApiReply<Workload> workload(ServiceGateway engine) {
-        return engine.services()
-                .then(services -> engine.tasks().map(tasks -> new Workload(services, tasks, engine.listsEndedTasks())));
+    /** Lists the services and their tasks. */
+    public static ApiReply<Workload> workload(ServiceGateway docker) {
+        return docker.services()
+                .then(services -> docker.tasks().map(tasks -> new Workload(services, tasks, docker.listsEndedTasks())));
     }
 
     public KeptSpecs keptSpecs() {

@@ -1,4 +1,7 @@
-/** Finds out what the rules ask. Sensors never decide, and change nothing. */
+/**
+ * Sensors, which do the I/O for the queries that the healing rules request. They make no decisions and do not
+ * change Docker. Start at {@link dev.holdfast.swarm.sense.Sensors}.
+ */
 @NullMarked
 package dev.holdfast.swarm.sense;
 

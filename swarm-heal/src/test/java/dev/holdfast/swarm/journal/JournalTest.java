@@ -32,70 +32,73 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/**
+ * Tests that the {@link Journal} preserves operations across restarts, corruption, clock changes and full disks.
+ */
 class JournalTest {
 
-    private static final Plan.Act ACT = new Plan.Act(new Call.Demote("Zürich"), Reason.OLD_ENTRY, "");
+    private static final Plan.Act DEMOTION = new Plan.Act(new Call.Demote("Zürich"), Reason.OLD_ENTRY, "");
 
     @TempDir
     Path directory;
 
     private final FakeClock clock = new FakeClock();
 
-    private Journal journal() {
+    private Journal openJournal() {
         Journal journal = new Journal(StateFolder.in(directory), clock, _ -> {});
         journal.check();
         return journal;
     }
 
-    /** {@return the calls, as the next agent finds them} */
-    private List<History.Entry> calls() {
-        List<History.Entry> read = new ArrayList<>();
-        new Journal(StateFolder.in(directory), clock, read::add).check();
-        return new History(read).of(Action.DEMOTE);
+    /** Returns the executed operations that a restarted agent would read from the journal. */
+    private List<History.Entry> readEntries() {
+        List<History.Entry> entries = new ArrayList<>();
+        new Journal(StateFolder.in(directory), clock, entries::add).check();
+        return new History(entries).of(Action.DEMOTE);
     }
 
     @Test
-    void whatWasWrittenIsReadBack() throws IOException {
-        Journal journal = journal();
-        History.Entry begun = journal.begin(1, ACT);
+    void readsBackFailedAndUnfinishedOperations() throws IOException {
+        Journal journal = openJournal();
+        History.Entry begun = journal.begin(1, DEMOTION);
         clock.advance(Duration.ofSeconds(10));
         History.Entry failed = journal.end(begun, Result.FAILURE, "no");
         History.Entry crashed =
-                journal.begin(-2, ACT).end(Result.UNKNOWN, "the agent stopped meanwhile", clock.moment());
-        journal.end(journal.begin(3, ACT), Result.CANCELLED, "");
+                journal.begin(-2, DEMOTION).end(Result.UNKNOWN, "the agent stopped meanwhile", clock.moment());
+        journal.end(journal.begin(3, DEMOTION), Result.CANCELLED, "");
         clock.advance(Duration.ofSeconds(5));
-        assertThat(calls()).containsExactly(failed, crashed);
+        assertThat(readEntries()).containsExactly(failed, crashed);
     }
 
     @Test
-    void aLineTornAtAnyByteIsSkippedAndTheNextIsWhole() throws IOException {
+    void skipsLineTruncatedAtAnyByteAndAppendsAfterIt() throws IOException {
         Path file = directory.resolve(Journal.FILE);
-        journal().begin(1, ACT);
-        long first = Files.size(file);
-        journal().begin(2, ACT);
-        byte[] both = Files.readAllBytes(file);
-        for (int length = 0; length <= both.length; length++) {
-            Files.write(file, Arrays.copyOf(both, length));
-            // A line that lacks only its end is complete.
-            int whole = (length >= first - 1 ? 1 : 0) + (length >= both.length - 1 ? 1 : 0);
-            assertThat(calls()).as("cut at byte %d", length).hasSize(whole);
-            journal().begin(3, ACT);
-            assertThat(calls()).as("appended at byte %d", length).hasSize(whole + 1);
+        openJournal().begin(1, DEMOTION);
+        long firstLineLength = Files.size(file);
+        openJournal().begin(2, DEMOTION);
+        byte[] twoLines = Files.readAllBytes(file);
+        for (int length = 0; length <= twoLines.length; length++) {
+            Files.write(file, Arrays.copyOf(twoLines, length));
+            // A line that lacks only its newline is complete.
+            int completeLines = (length >= firstLineLength - 1 ? 1 : 0) + (length >= twoLines.length - 1 ? 1 : 0);
+            assertThat(readEntries()).as("cut at byte %d", length).hasSize(completeLines);
+            openJournal().begin(3, DEMOTION);
+            assertThat(readEntries()).as("appended at byte %d", length).hasSize(completeLines + 1);
         }
     }
 
     @Test
-    void threadsThatWriteAtOnceLoseNoLine() throws IOException {
-        Journal journal = journal();
+    void losesNoLineUnderConcurrentWrites() throws IOException {
+        Journal journal = openJournal();
         IntStream.range(0, 150).parallel().forEach(i -> {
             journal.note("policy", "line " + i);
             journal.writeNotes();
         });
-        assertThat(journal().tail(1000)).hasSize(150);
+        assertThat(openJournal().tail(1000)).hasSize(150);
     }
 
     @Test
-    void foreignLinesSayNothing() throws IOException {
+    void ignoresMalformedLines() throws IOException {
         Files.writeString(directory.resolve(Journal.FILE), """
                 not json
                 []
@@ -106,37 +109,37 @@ class JournalTest {
                 {"action":"demote","reason":"old-entry","id":"3","at":"-999999999-01-01T00:00:00Z","call":{"subject":"m"}}
                 \0\0\0
                 """);
-        assertThat(calls()).extracting(History.Entry::id).containsExactly(3L);
+        assertThat(readEntries()).extracting(History.Entry::id).containsExactly(3L);
     }
 
     @Test
-    void aWallClockSetBackWaitsLongerAndNotShorter() throws IOException {
-        journal().begin(1, ACT);
+    void treatsEntryFromTheFutureAsJustEnded() throws IOException {
+        openJournal().begin(1, DEMOTION);
         clock.setWall(clock.now().minus(Duration.ofDays(1)));
-        assertThat(calls().getFirst().ended().nanos()).isEqualTo(clock.nanos());
+        assertThat(readEntries().getFirst().ended().nanos()).isEqualTo(clock.nanos());
     }
 
     @Test
-    void notesNeverPushACallOut() throws IOException {
-        Journal journal = journal();
-        journal.begin(1, ACT);
+    void keepsOperationsWhenNotesCauseRotation() throws IOException {
+        Journal journal = openJournal();
+        journal.begin(1, DEMOTION);
         for (int i = 0; i < 40; i++) {
             journal.decision(
                     Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(100_000)), SwarmState.NO_LEADER);
             journal.writeNotes();
         }
         assertThat(Files.size(directory.resolve(Journal.FILE))).isLessThan(1 << 20);
-        assertThat(calls()).hasSize(1);
+        assertThat(readEntries()).hasSize(1);
     }
 
     @Test
     @Tag("e2e")
-    void aFullDiskIsToldAndStillTakesTheCallsOfAHeal() throws Exception {
-        run("mount", "-t", "tmpfs", "-o", "size=2m", "tmpfs");
+    void reportsFullDiskAndStillRecordsOperations() throws Exception {
+        runOnDirectory("mount", "-t", "tmpfs", "-o", "size=2m", "tmpfs");
         try {
-            Journal journal = journal();
+            Journal journal = openJournal();
             for (int i = 0; i < 100; i++) {
-                // Whatever has filled the disk takes each block that comes free.
+                // Simulates a log file that consumes every block that becomes free.
                 assertThatIOException()
                         .isThrownBy(() -> Files.write(
                                 directory.resolve("log"),
@@ -144,20 +147,20 @@ class JournalTest {
                                 StandardOpenOption.CREATE,
                                 StandardOpenOption.APPEND));
                 assertThat(journal.check().state()).isEqualTo(Storage.State.ON_RESERVE);
-                journal.end(journal.begin(i, ACT), Result.SUCCESS, "");
+                journal.end(journal.begin(i, DEMOTION), Result.SUCCESS, "");
             }
-            assertThat(calls()).hasSize(100).allMatch(call -> call.result() == Result.SUCCESS);
+            assertThat(readEntries()).hasSize(100).allMatch(entry -> entry.result() == Result.SUCCESS);
             Files.delete(directory.resolve("log"));
             assertThat(journal.check()).isEqualTo(Storage.WELL);
 
-            run("mount", "-o", "remount,ro");
+            runOnDirectory("mount", "-o", "remount,ro");
             assertThat(journal.check().state()).isEqualTo(Storage.State.UNUSABLE);
         } finally {
-            run("umount");
+            runOnDirectory("umount");
         }
     }
 
-    private void run(String... command) throws Exception {
+    private void runOnDirectory(String... command) throws Exception {
         assertThat(new ProcessBuilder(Stream.concat(Stream.of(command), Stream.of(directory.toString()))
                                 .toList())
                         .start()
@@ -166,57 +169,59 @@ class JournalTest {
     }
 
     @Test
-    void aHoleLosesNoMoreThanItsLine() throws IOException {
+    void losesOnlyTheCorruptedLine() throws IOException {
         Random random = new Random(1);
         for (int round = 0; round < 500; round++) {
             MemoryFiles files = new MemoryFiles();
             Journal journal = new Journal(files, clock, _ -> {});
             for (int id = 0; id < 6; id++) {
                 journal.begin(
-                        id, new Plan.Act(ACT.call(), ACT.reason(), "a \"quoted\" {\"at\": detail}\nof two lines"));
+                        id,
+                        new Plan.Act(
+                                DEMOTION.call(), DEMOTION.reason(), "a \"quoted\" {\"at\": detail}\nof two lines"));
             }
             byte[] content = files.read(Journal.FILE);
-            int line = content.length / 6;
+            int lineLength = content.length / 6;
             int from = random.nextInt(content.length);
-            int to = Math.min((from / line + 1) * line, from + 1 + random.nextInt(line));
-            IntStream.range(from, to).forEach(at -> content[at] = (byte) random.nextInt(256));
+            int to = Math.min((from / lineLength + 1) * lineLength, from + 1 + random.nextInt(lineLength));
+            IntStream.range(from, to).forEach(offset -> content[offset] = (byte) random.nextInt(256));
             files.replace(Journal.FILE, content);
-            journal.begin(6, ACT);
-            List<History.Entry> read = new ArrayList<>();
-            new Journal(files, clock, read::add).check();
-            assertThat(read).hasSizeBetween(6, 7);
+            journal.begin(6, DEMOTION);
+            List<History.Entry> entries = new ArrayList<>();
+            new Journal(files, clock, entries::add).check();
+            assertThat(entries).hasSizeBetween(6, 7);
         }
     }
 
     @Test
-    void aBootWithoutAClockDoesNotMakeAnOldCallNew() throws IOException {
-        Journal journal = journal();
-        journal.begin(1, ACT);
+    void keepsAgeOfOldEntryWhenClockIsResetTo1970() throws IOException {
+        Journal journal = openJournal();
+        journal.begin(1, DEMOTION);
         clock.advance(Duration.ofDays(30));
         journal.note("policy", "later");
         journal.writeNotes();
         clock.setWall(Instant.EPOCH);
-        assertThat(clock.moment().since(calls().getFirst().ended())).isEqualTo(Duration.ofDays(30));
+        assertThat(clock.moment().since(readEntries().getFirst().ended())).isEqualTo(Duration.ofDays(30));
     }
 
     @Test
-    void notesDelayACallByOneWriteAtMost() throws IOException {
+    void flushesPendingNotesInOneWriteBeforeOperation() throws IOException {
         AtomicInteger writes = new AtomicInteger();
         Journal journal = new Journal(new MemoryFiles(writes::incrementAndGet), clock, _ -> {});
         IntStream.range(0, 5).forEach(i -> journal.note("policy", "line " + i));
-        journal.begin(1, ACT);
+        journal.begin(1, DEMOTION);
         assertThat(writes).hasValue(2);
         assertThat(journal.tail(10)).hasSize(6);
     }
 
     @Test
-    void neitherALateResultNorARotationChangesTheOrder() throws IOException {
-        journal().begin(1, ACT);
-        journal().begin(2, ACT);
-        Journal journal = journal();
-        journal.confirm(calls().getFirst());
+    void keepsOrderAfterLateConfirmationAndRotation() throws IOException {
+        openJournal().begin(1, DEMOTION);
+        openJournal().begin(2, DEMOTION);
+        Journal journal = openJournal();
+        journal.confirm(readEntries().getFirst());
         journal.decision(Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(1 << 20)), null);
         journal.writeNotes();
-        assertThat(calls()).extracting(History.Entry::result).containsExactly(Result.SUCCESS, Result.UNKNOWN);
+        assertThat(readEntries()).extracting(History.Entry::result).containsExactly(Result.SUCCESS, Result.UNKNOWN);
     }
 }

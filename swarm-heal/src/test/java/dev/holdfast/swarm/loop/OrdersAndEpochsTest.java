@@ -21,17 +21,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Orders and epochs in the real loop. */
+/**
+ * Tests, in the real {@link Reconciler}, explicit requests to heal ({@code holdfast heal now}) and the
+ * bookkeeping of the epoch, which counts how often a new cluster has been forced.
+ */
 class OrdersAndEpochsTest {
-    private final Rig rig = new Rig(new MemoryFiles());
+    private final Rig fixture = new Rig(new MemoryFiles());
 
-    private Rig under(HealMode policy) {
-        rig.loop.tell(new Observation.Configured(Rig.config(policy)));
-        return rig;
+    private Rig withPolicy(HealMode policy) {
+        fixture.loop.tell(new Observation.Configured(Rig.config(policy)));
+        return fixture;
     }
 
     private long epochOnDisk() {
-        return new Journal(rig.folder, rig.clock, _ -> {})
+        return new Journal(fixture.folder, fixture.clock, _ -> {})
                 .load()
                 .lastForce()
                 .orElseThrow()
@@ -39,90 +42,94 @@ class OrdersAndEpochsTest {
     }
 
     @Test
-    void theEpochIsOnDiskBeforeTheCall() {
-        var works = rig.onForce;
+    void journalsNewEpochBeforeForcing() {
+        var successfulForce = fixture.onForce;
         List<Long> epochs = new ArrayList<>();
-        rig.onForce = request -> {
+        fixture.onForce = request -> {
             epochs.add(epochOnDisk());
-            return works.apply(request);
+            return successfulForce.apply(request);
         };
-        under(HealMode.GUARDED).loseLeader().run(60);
+        withPolicy(HealMode.GUARDED).loseLeader().run(60);
         assertThat(epochs).containsExactly(1L);
-        assertThat(rig.loop.world().memory().copy().version().epoch()).isOne();
+        assertThat(fixture.loop.world().memory().copy().version().epoch()).isOne();
     }
 
     @Test
-    void aHostThatObservesRefusesToHeal() {
-        under(HealMode.OBSERVE).loseLeader().master(false).run(5);
-        assertThat(rig.loop.answer("b", new PeerRequest.Heal()).objection()).startsWith("policy-observe");
+    void refusesPeerRequestUnderObservePolicy() {
+        withPolicy(HealMode.OBSERVE).loseLeader().master(false).run(5);
+        assertThat(fixture.loop.answer("b", new PeerRequest.Heal()).objection()).startsWith("policy-observe");
     }
 
     @Test
-    void aPreviewChangesNothingAndAnOrderIsOnRecord() throws IOException {
-        under(HealMode.OBSERVE).loseLeader().master(false);
-        assertThat(rig.loop.orders().preview().overruled())
+    void forcesAndJournalsOnRequestButNotOnPreview() throws IOException {
+        withPolicy(HealMode.OBSERVE).loseLeader().master(false);
+        assertThat(fixture.loop.orders().preview().overruled())
                 .extracting(Plan::reasonLabel)
                 .containsExactly("not-master", "hold", "policy-observe");
-        assertThat(rig.run(100).forced).isEmpty();
-        assertThat(order().entry().result()).isEqualTo(Result.SUCCESS);
-        assertThat(rig.forced).hasSize(1);
-        assertThat(rig.loop.journal().tail(20).toString()).contains("ordered", "overruled: not-master");
+        assertThat(fixture.run(100).forced).isEmpty();
+        assertThat(healNow().entry().result()).isEqualTo(Result.SUCCESS);
+        assertThat(fixture.forced).hasSize(1);
+        assertThat(fixture.loop.journal().tail(20).toString()).contains("ordered", "overruled: not-master");
     }
 
     @Test
-    void aManagerThatAnswersOneOfThreeProbesStopsAnOrder() throws IOException {
-        rig.loseLeader().answering.add(Swarms.endpoint(2));
-        rig.onProbe = rig.answering::clear;
-        assertThat(order().plan().reason()).isEqualTo(Reason.QUORUM_STILL_POSSIBLE);
-        assertThat(rig.loop.journal().tail(5).toString()).contains("not carried out");
-        assertThat(rig.master(false).run(100).forced).isEmpty();
+    void refusesRequestIfManagerRespondsToOnlyTheFirstProbe() throws IOException {
+        fixture.loseLeader().answering.add(Swarms.endpoint(2));
+        fixture.onProbe = fixture.answering::clear;
+        assertThat(healNow().plan().reason()).isEqualTo(Reason.QUORUM_STILL_POSSIBLE);
+        assertThat(fixture.loop.journal().tail(5).toString()).contains("not carried out");
+        assertThat(fixture.master(false).run(100).forced).isEmpty();
     }
 
     @Test
-    void aLeaderAtTheLastMomentStopsAnOrder() {
-        rig.engine = () -> rig.loop.world().history().entries().isEmpty() ? Swarms.noLeader(2) : Swarms.hasLeader(2, 2);
-        assertThat(order().entry().result()).isEqualTo(Result.CANCELLED);
-        assertThat(rig.forced).isEmpty();
+    void cancelsRequestIfLeaderAppearsAfterJournaling() {
+        fixture.engine =
+                () -> fixture.loop.world().history().entries().isEmpty() ? Swarms.noLeader(2) : Swarms.hasLeader(2, 2);
+        assertThat(healNow().entry().result()).isEqualTo(Result.CANCELLED);
+        assertThat(fixture.forced).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"true, 1", "false, 2"})
-    void afterACrashInTheCallOnlyAForceThatDidNotWorkIsRepeated(boolean worked, int forces) {
-        var works = rig.onForce;
-        rig.onForce = request -> {
-            if (worked) {
-                var _ = works.apply(request);
+    void repeatsForceAfterCrashOnlyIfItHadNoEffect(boolean tookEffect, int expectedForces) {
+        var successfulForce = fixture.onForce;
+        fixture.onForce = request -> {
+            if (tookEffect) {
+                var _ = successfulForce.apply(request);
             }
             throw new InternalError("killed");
         };
-        assertThatThrownBy(() -> rig.loseLeader().run(60)).isInstanceOf(InternalError.class);
-        rig.onForce = works;
-        assertThat(rig.restart().master(true).run(300).forced).hasSize(forces);
-        assertThat(rig.loop.world().memory().copy().version().epoch()).isEqualTo(forces);
-        assertThat(rig.loop.world().memory().foreignForce()).isNull();
+        assertThatThrownBy(() -> fixture.loseLeader().run(60)).isInstanceOf(InternalError.class);
+        fixture.onForce = successfulForce;
+        assertThat(fixture.restart().master(true).run(300).forced).hasSize(expectedForces);
+        assertThat(fixture.loop.world().memory().copy().version().epoch()).isEqualTo(expectedForces);
+        assertThat(fixture.loop.world().memory().foreignForce()).isNull();
     }
 
     @Test
-    void aForceBySomebodyElseIsInTheJournalOnce() throws IOException {
-        rig.loseLeader().master(false).run(60).engine = () -> Swarms.hasLeader(1, 1);
-        assertThat(rig.run(10).restart().run(10).loop.journal().tail(50))
+    void journalsManualForceOnlyOnce() throws IOException {
+        fixture.loseLeader().master(false).run(60);
+        fixture.engine = () -> Swarms.hasLeader(1, 1);
+        assertThat(fixture.run(10).restart().run(10).loop.journal().tail(50))
                 .filteredOn(line -> line.contains("foreign-force"))
                 .hasSize(1);
     }
 
-    private Orders.Outcome order() {
-        rig.clock.whileAsleep = () -> rig.run(1);
-        return rig.loop.orders().heal();
+    /** Runs {@code heal now}, and keeps the reconciler running while the request waits. */
+    private Orders.Outcome healNow() {
+        fixture.clock.whileAsleep = () -> fixture.run(1);
+        return fixture.loop.orders().heal();
     }
 
     @Test
-    void anOrderThatWasGivenUpIsNotCarriedOut() {
-        rig.loseLeader().master(false).clock.whileAsleep = () -> {
-            if (rig.loop.world().timers().order() == Order.HEAL) {
+    void doesNotForceAfterRequestIsAborted() {
+        fixture.loseLeader().master(false);
+        fixture.clock.whileAsleep = () -> {
+            if (fixture.loop.world().timers().order() == Order.HEAL) {
                 throw new CancellationException();
             }
         };
-        assertThatThrownBy(() -> rig.loop.orders().heal()).isInstanceOf(CancellationException.class);
-        assertThat(rig.run(10).forced).isEmpty();
+        assertThatThrownBy(() -> fixture.loop.orders().heal()).isInstanceOf(CancellationException.class);
+        assertThat(fixture.run(10).forced).isEmpty();
     }
 }

@@ -58,138 +58,157 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** The way from a plan to a call, with the force as the example. */
+/**
+ * Tests the path from a rule's plan to the Docker call, including crashes, slow disks and failing sensors. The
+ * example action is the "force" ({@code docker swarm init --force-new-cluster}), which the agent runs once the
+ * Swarm has had no leader for the hold time of 30 s. See {@link Rig} for the initial cluster.
+ */
 class ReconcilerTest {
 
     private MemoryFiles.Sync onWrite = () -> {};
-    private final Rig rig = new Rig(new MemoryFiles(() -> onWrite.run()));
+    private final Rig fixture = new Rig(new MemoryFiles(() -> onWrite.run()));
 
-    private String journal() {
-        return new String(((MemoryFiles) rig.folder).read(Journal.FILE), StandardCharsets.UTF_8);
+    private String journalText() {
+        return new String(((MemoryFiles) fixture.folder).read(Journal.FILE), StandardCharsets.UTF_8);
     }
 
-    private void afterTheJournalLine(Runnable event) {
+    private void afterForceIsJournaled(Runnable event) {
         onWrite = () -> {
-            if (journal().contains("\"attempt\"")) {
+            if (journalText().contains("\"attempt\"")) {
                 onWrite = () -> {};
                 event.run();
             }
         };
     }
 
-    private void beforeTheEngineActs(Runnable event) {
-        var works = rig.onForce;
-        rig.onForce = request -> {
+    private void whenDockerReceivesForce(Runnable event) {
+        var original = fixture.onForce;
+        fixture.onForce = request -> {
             event.run();
-            return works.apply(request);
+            return original.apply(request);
         };
     }
 
     @Test
-    void oneCallIsMadeAndItsLineComesFirst() {
-        beforeTheEngineActs(
-                () -> assertThat(journal()).contains("\"reason\":\"hold\"", "\"event\":\"attempt\"", "host2"));
-        rig.loseLeader().run(600);
-        assertThat(rig.forced).containsExactly(new ForceRequest(Swarms.ip("10.0.0.1"), 2377, Swarms.CLUSTER));
-        assertThat(rig.heard).containsSubsequence("wait hold", "force quorum-lost", "nothing-to-do has-leader");
-        assertThat(rig.restart().run(1).results()).containsExactly(Result.SUCCESS);
+    void forcesOnceAndJournalsBeforeCallingDocker() {
+        whenDockerReceivesForce(
+                () -> assertThat(journalText()).contains("\"reason\":\"hold\"", "\"event\":\"attempt\"", "host2"));
+        fixture.loseLeader().run(600);
+        assertThat(fixture.forced).containsExactly(new ForceRequest(Swarms.ip("10.0.0.1"), 2377, Swarms.CLUSTER));
+        assertThat(fixture.heard).containsSubsequence("wait hold", "force quorum-lost", "nothing-to-do has-leader");
+        assertThat(fixture.restart().run(1).results()).containsExactly(Result.SUCCESS);
+    }
+
+    enum LateEvent {
+        MASTERSHIP_LOST,
+        POLICY_SET_TO_OBSERVE,
+        ELECTION_STARTED,
+        MANAGER_RETURNED,
+        AGENT_STOPPED
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"not master", "observe", "reload", "election", "manager answers", "stop"})
-    void whatHappensAfterTheJournalLineCancelsTheCall(String event) {
-        afterTheJournalLine(() -> {
+    @EnumSource
+    void cancelsForceIfSituationChangesAfterJournaling(LateEvent event) {
+        afterForceIsJournaled(() -> {
             switch (event) {
-                case "not master" -> rig.master(false);
-                case "observe" -> rig.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
-                case "reload" -> rig.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
-                case "election" -> rig.onProbe = () -> rig.engine = () -> Swarms.electing(2);
-                case "manager answers" -> rig.answering.add(Swarms.endpoint(2));
-                default -> Thread.currentThread().interrupt();
+                case MASTERSHIP_LOST -> fixture.master(false);
+                case POLICY_SET_TO_OBSERVE ->
+                    fixture.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
+                case ELECTION_STARTED -> fixture.onProbe = () -> fixture.engine = () -> Swarms.electing(2);
+                case MANAGER_RETURNED -> fixture.answering.add(Swarms.endpoint(2));
+                case AGENT_STOPPED -> Thread.currentThread().interrupt();
             }
         });
-        rig.loseLeader().run(300);
-        assertThat(Thread.interrupted()).isEqualTo(event.equals("stop"));
-        assertThat(rig.forced).isEmpty();
-        assertThat(journal()).contains("\"result\":\"cancelled\"");
-        assertThat(rig.restart().run(1).results()).isEmpty();
+        fixture.loseLeader().run(300);
+        assertThat(Thread.interrupted()).isEqualTo(event == LateEvent.AGENT_STOPPED);
+        assertThat(fixture.forced).isEmpty();
+        assertThat(journalText()).contains("\"result\":\"cancelled\"");
+        assertThat(fixture.restart().run(1).results()).isEmpty();
+    }
+
+    enum ForceReply {
+        OK,
+        TIMEOUT,
+        EXCEPTION
     }
 
     @ParameterizedTest
-    @CsvSource({"error, 0, 1, SUCCESS", "exception, 0, 1, SUCCESS", "200, 40, 1, SUCCESS", "200, 0, 2, FAILURE"})
-    void onlyTheStateTellsWhetherAForceHasWorked(String answer, int seconds, int leader, Result expected) {
-        rig.onForce = _ -> {
-            Moment ready = rig.clock.moment().plus(Duration.ofSeconds(seconds));
-            rig.engine =
-                    () -> rig.clock.moment().isBefore(ready) ? Swarms.electing(2) : Swarms.hasLeader(leader, leader);
-            return switch (answer) {
-                case "error" -> new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "Read timed out");
-                case "exception" -> throw new IllegalStateException("connection reset");
-                default -> new ApiReply.Ok<>("m1");
+    @CsvSource({"TIMEOUT, 0, 1, SUCCESS", "EXCEPTION, 0, 1, SUCCESS", "OK, 40, 1, SUCCESS", "OK, 0, 2, FAILURE"})
+    void judgesForceByResultingLeaderNotByReply(ForceReply reply, int electionSeconds, int leader, Result expected) {
+        fixture.onForce = _ -> {
+            Moment ready = fixture.clock.moment().plus(Duration.ofSeconds(electionSeconds));
+            fixture.engine = () ->
+                    fixture.clock.moment().isBefore(ready) ? Swarms.electing(2) : Swarms.hasLeader(leader, leader);
+            return switch (reply) {
+                case TIMEOUT -> new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "Read timed out");
+                case EXCEPTION -> throw new IllegalStateException("connection reset");
+                case OK -> new ApiReply.Ok<>("m1");
             };
         };
-        assertThat(rig.loseLeader().run(600).results()).containsExactly(expected);
+        assertThat(fixture.loseLeader().run(600).results()).containsExactly(expected);
     }
 
-    /** An SD card can take seconds for a write, and an engine without a quorum for an answer. */
+    /** A write to an SD card can take seconds, and so can a poll of a Docker daemon without a quorum. */
     @ParameterizedTest
     @CsvSource({"0, 0, 0", "3, 0, 0", "10, 0, 0", "0, 7, 0", "0, 6, 4"})
-    void aSlowHostHealsOnAYoungLook(int write, int poll, int probe) {
+    void forcesOnFreshPollEvenOnSlowHost(int writeSeconds, int pollSeconds, int probeSeconds) {
         List<Moment> polls = new ArrayList<>();
-        onWrite = () -> rig.clock.advance(Duration.ofSeconds(write));
-        rig.onProbe = () -> rig.clock.advance(Duration.ofSeconds(probe));
-        rig.engine = () -> {
-            rig.clock.advance(Duration.ofSeconds(poll));
-            polls.add(rig.clock.moment());
+        onWrite = () -> fixture.clock.advance(Duration.ofSeconds(writeSeconds));
+        fixture.onProbe = () -> fixture.clock.advance(Duration.ofSeconds(probeSeconds));
+        fixture.engine = () -> {
+            fixture.clock.advance(Duration.ofSeconds(pollSeconds));
+            polls.add(fixture.clock.moment());
             return Swarms.noLeader(2);
         };
-        beforeTheEngineActs(
-                () -> assertThat(rig.clock.moment().since(polls.getLast())).isLessThan(Gate.LAST_LOOK));
-        assertThat(rig.master(true).run(600).forced).hasSize(1);
+        whenDockerReceivesForce(
+                () -> assertThat(fixture.clock.moment().since(polls.getLast())).isLessThan(Gate.LAST_LOOK));
+        assertThat(fixture.master(true).run(600).forced).hasSize(1);
     }
 
     @Test
-    void aCallThatNoLookIsYoungEnoughForIsNotTriedEachSecond() {
-        rig.onProbe = () -> rig.clock.advance(
-                Duration.ofSeconds(rig.loop.world().history().running().isPresent() ? 7 : 0));
-        rig.engine = () -> {
-            rig.onProbe.run();
+    void backsOffWhenFinalCheckIsAlwaysTooSlow() {
+        fixture.onProbe = () -> fixture.clock.advance(
+                Duration.ofSeconds(fixture.loop.world().history().running().isPresent() ? 7 : 0));
+        fixture.engine = () -> {
+            fixture.onProbe.run();
             return Swarms.noLeader(2);
         };
-        assertThat(rig.master(true).run(600).forced).isEmpty();
-        assertThat(journal()).contains("stale-evidence");
-        assertThat(journal().lines()).hasSizeLessThan(100);
+        assertThat(fixture.master(true).run(600).forced).isEmpty();
+        assertThat(journalText()).contains("stale-evidence");
+        assertThat(journalText().lines()).hasSizeLessThan(100);
     }
 
     @Test
-    void aCrashInACallCounts() {
-        rig.onForce = _ -> {
+    void countsForcesInterruptedByCrashTowardsCooldown() {
+        fixture.onForce = _ -> {
             throw new InternalError("the agent is killed");
         };
         for (int i = 0; i < 3; i++) {
-            assertThatThrownBy(() -> rig.loseLeader().run(180)).isInstanceOf(InternalError.class);
-            rig.restart();
+            assertThatThrownBy(() -> fixture.loseLeader().run(180)).isInstanceOf(InternalError.class);
+            fixture.restart();
         }
-        assertThat(rig.loseLeader().run(300).forced).hasSize(3);
-        assertThat(rig.plan().reason()).isEqualTo(Reason.COOLDOWN);
+        assertThat(fixture.loseLeader().run(300).forced).hasSize(3);
+        assertThat(fixture.plan().reason()).isEqualTo(Reason.COOLDOWN);
     }
 
     @Test
-    void nothingIsDoneUntilTheJournalCanBeWrittenAgain() {
+    void doesNotForceUntilJournalIsWritable() {
         onWrite = () -> {
             throw new IOException("Input/output error");
         };
-        assertThat(rig.loseLeader().run(600).forced).isEmpty();
-        assertThat(rig.plan().reason()).isEqualTo(Reason.STATE_NOT_SAVED);
+        assertThat(fixture.loseLeader().run(600).forced).isEmpty();
+        assertThat(fixture.plan().reason()).isEqualTo(Reason.STATE_NOT_SAVED);
         onWrite = () -> {};
-        assertThat(rig.run(60).forced).hasSize(1);
+        assertThat(fixture.run(60).forced).hasSize(1);
     }
 
     @Test
-    void nothingIsDoneIfTheJournalCannotBeRead(@TempDir Path folder) throws IOException {
+    void doesNotForceIfJournalIsUnreadable(@TempDir Path folder) throws IOException {
         Files.createDirectories(folder.resolve(Journal.FILE + ".1"));
         Rig other = new Rig(StateFolder.in(folder)).loseLeader().run(600);
         assertThat(other.forced).isEmpty();
@@ -197,44 +216,44 @@ class ReconcilerTest {
     }
 
     @Test
-    void observeSaysWhatItWouldDoUntilThePolicyChanges() {
-        rig.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
-        assertThat(rig.loseLeader().run(3600).forced).isEmpty();
-        assertThat(rig.plan().kind()).isEqualTo("would-force");
-        rig.loop.tell(new Observation.Configured(Rig.config(HealMode.GUARDED)));
-        assertThat(rig.run(10).forced).hasSize(1);
+    void onlyReportsForceUntilPolicyLeavesObserve() {
+        fixture.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
+        assertThat(fixture.loseLeader().run(3600).forced).isEmpty();
+        assertThat(fixture.plan().kind()).isEqualTo("would-force");
+        fixture.loop.tell(new Observation.Configured(Rig.config(HealMode.GUARDED)));
+        assertThat(fixture.run(10).forced).hasSize(1);
     }
 
     @Test
-    void aSensorThatFailsIsAskedAtItsUsualPaceAndStopsNoOther() {
-        AtomicInteger asked = new AtomicInteger();
-        rig.run(120).methods.put("services", _ -> {
-            throw new IllegalStateException("sensor " + asked.incrementAndGet());
+    void retriesFailingSensorAtNormalIntervalAndStillHeals() {
+        AtomicInteger queryCount = new AtomicInteger();
+        fixture.run(120).methods.put("services", _ -> {
+            throw new IllegalStateException("sensor " + queryCount.incrementAndGet());
         });
-        rig.run(60);
-        assertThat(asked).hasValueBetween(1, 10);
-        assertThat(rig.loseLeader().run(60).forced).hasSize(1);
+        fixture.run(60);
+        assertThat(queryCount).hasValueBetween(1, 10);
+        assertThat(fixture.loseLeader().run(60).forced).hasSize(1);
     }
 
     @Test
-    void aQuietDayWritesNothingAndAnEventIsFollowedAtOnce() {
-        rig.master(true).run(300);
+    void writesNothingWhenIdleAndPollsImmediatelyOnEvent() {
+        fixture.master(true).run(300);
         AtomicInteger writes = new AtomicInteger();
         onWrite = writes::incrementAndGet;
-        rig.run(3600);
+        fixture.run(3600);
         assertThat(writes).hasValue(0);
 
-        rig.engine = Swarms::down;
-        Moment stopped = rig.clock.moment();
-        rig.loop.tell(new Observation.Changed(Question.Change.ENGINE, stopped));
-        Timed<Engine.Reading> poll = rig.run(1).loop.world().engine().poll();
+        fixture.engine = Swarms::down;
+        Moment stopped = fixture.clock.moment();
+        fixture.loop.tell(new Observation.Changed(Question.Change.ENGINE, stopped));
+        Timed<Engine.Reading> poll = fixture.run(1).loop.world().engine().poll();
         assertThat(poll.value().snapshot().state()).isEqualTo(SwarmState.DOCKER_DOWN);
         assertThat(poll.since().since(stopped)).isLessThan(Duration.ofMillis(100));
     }
 
     @Test
-    void onRealThreadsASensorThatHangsAndAListenerThatFailsStopNoRound() {
-        rig.methods.put("services", _ -> {
+    void keepsRunningOnRealThreadsDespiteHangingSensorAndFailingListener() {
+        fixture.methods.put("services", _ -> {
             while (!Thread.currentThread().isInterrupted()) {
                 LockSupport.park();
             }
@@ -247,11 +266,11 @@ class ReconcilerTest {
             }
         };
         try (SwarmHealer healer = new SwarmHealer(
-                rig.loop.world().settings(), threads -> rig.ports(HealClock.system(), threads), failing)) {
+                fixture.loop.world().settings(), threads -> fixture.ports(HealClock.system(), threads), failing)) {
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
                     .until(() -> healer.loop().world().engine().is(SwarmState.HAS_LEADER));
-            rig.engine = Swarms::down;
+            fixture.engine = Swarms::down;
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
                     .until(() -> healer.loop().world().engine().is(SwarmState.DOCKER_DOWN));
@@ -262,36 +281,30 @@ class ReconcilerTest {
     }
 
     @Test
-    void theForceComesWithTheEndOfTheHoldAndNotALookLater() {
-        rig.master(true).run(10).onProbe = () -> rig.clock.advance(Duration.ofMillis(1500));
-        Moment lost = rig.clock.moment();
-        // The hold, the pauses around it, the probes that decide and those of the last look.
-        beforeTheEngineActs(() -> assertThat(rig.clock.moment().since(lost))
-                .isLessThanOrEqualTo(Duration.ofSeconds(30 + 2 + 1).plusMillis(3 * 1500)));
-        assertThat(rig.loseLeader().run(120).forced).hasSize(1);
+    void forcesPromptlyWhenHoldTimeEnds() {
+        Duration probeTime = Duration.ofMillis(1500);
+        Duration hold = Duration.ofSeconds(30);
+        Duration pollDelays = Duration.ofSeconds(3);
+        // Three probes may add to the delay, including the probe of the final check.
+        Duration maxDelay = hold.plus(pollDelays).plus(probeTime.multipliedBy(3));
+        fixture.master(true).run(10);
+        fixture.onProbe = () -> fixture.clock.advance(probeTime);
+        Moment lostAt = fixture.clock.moment();
+        whenDockerReceivesForce(
+                () -> assertThat(fixture.clock.moment().since(lostAt)).isLessThanOrEqualTo(maxDelay));
+        assertThat(fixture.loseLeader().run(120).forced).hasSize(1);
     }
 
-    /** A kill before a write leaves the disk of the write before, but the engine may have acted since. */
+    /** Kills the agent at its first write, then at its second, and so on, until a heal completes undisturbed. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aKillAtAnyWriteLeadsToExactlyOneForce(boolean written) {
+    void forcesExactlyOnceWhenKilledAtAnyWrite(boolean writeReachesDisk) {
         int kills = 0;
-        for (boolean killed = true; killed; ) {
-            AtomicInteger left = new AtomicInteger();
-            MemoryFiles files = new MemoryFiles();
-            Rig host = new Rig((StateFolder) Proxy.newProxyInstance(
-                    getClass().getClassLoader(), new Class<?>[] {StateFolder.class}, (proxy, method, arguments) -> {
-                        if (Set.of("append", "replace").contains(method.getName()) && left.decrementAndGet() == 0) {
-                            if (written) {
-                                method.invoke(files, arguments);
-                            }
-                            throw new InternalError("the agent is killed");
-                        }
-                        return method.isDefault()
-                                ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                                : method.invoke(files, arguments);
-                    }));
-            left.set(kills + 1);
+        boolean killed = true;
+        while (killed) {
+            AtomicInteger writesUntilCrash = new AtomicInteger();
+            Rig host = new Rig(crashingFolder(writesUntilCrash, writeReachesDisk));
+            writesUntilCrash.set(kills + 1);
             try {
                 host.loseLeader().run(60);
                 killed = false;
@@ -305,9 +318,27 @@ class ReconcilerTest {
         assertThat(kills).isGreaterThan(5);
     }
 
+    /** Returns a folder that kills the agent during the write that counts {@code writesUntilCrash} down to zero. */
+    private static StateFolder crashingFolder(AtomicInteger writesUntilCrash, boolean writeReachesDisk) {
+        MemoryFiles files = new MemoryFiles();
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            if (Set.of("append", "replace").contains(method.getName()) && writesUntilCrash.decrementAndGet() == 0) {
+                if (writeReachesDisk) {
+                    method.invoke(files, arguments);
+                }
+                throw new InternalError("the agent is killed");
+            }
+            return method.isDefault()
+                    ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                    : method.invoke(files, arguments);
+        };
+        return (StateFolder)
+                Proxy.newProxyInstance(StateFolder.class.getClassLoader(), new Class<?>[] {StateFolder.class}, handler);
+    }
+
     @Test
-    void aHostThatWasForcedWithItsNewAddressIsFoundAfterwards() {
-        rig.addresses = new LocalAddresses() {
+    void diagnosesAddressChangeAfterForceWithNewAddress() {
+        fixture.addresses = new LocalAddresses() {
             @Override
             public Set<InetAddress> current() {
                 return Set.of(Swarms.ip("10.0.0.99"));
@@ -319,12 +350,13 @@ class ReconcilerTest {
             }
         };
         var info = new EngineReplies.EngineInfo("active", true, "m1", "10.0.0.99", "", List.of(), Swarms.CLUSTER);
-        rig.engine = () -> new EngineReplies(
+        fixture.engine = () -> new EngineReplies(
                 new ApiReply.Ok<>(info), Swarms.hasLeader(1, 1).nodes());
-        assertThat(Diagnosis.of(rig.restart().run(30).loop.world()).reason()).isEqualTo(Reason.ADDRESS_CHANGED);
+        assertThat(Diagnosis.of(fixture.restart().run(30).loop.world()).reason())
+                .isEqualTo(Reason.ADDRESS_CHANGED);
     }
 
-    private static List<String> warnings(Class<?> source, Runnable events) {
+    private static List<String> captureWarnings(Class<?> source, Runnable events) {
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
         var log = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(source);
@@ -341,106 +373,117 @@ class ReconcilerTest {
 
     @ParameterizedTest
     @CsvSource({"false, 0", "true, 2"})
-    void aMissingEngineOrSwarmIsAWarningOnlyOnAHostThatWasInOne(boolean was, int count) {
-        rig.folder = was ? rig.folder : new MemoryFiles();
-        rig.engine = Swarms::down;
-        assertThat(warnings(Decisions.class, () -> {
-                    rig.restart().master(true).run(10).engine = Swarms::inactive;
-                    rig.run(10);
-                }))
-                .hasSize(count);
+    void warnsAboutMissingDockerOrSwarmOnlyIfHostWasInSwarm(boolean wasInSwarm, int expectedWarnings) {
+        if (!wasInSwarm) {
+            fixture.folder = new MemoryFiles();
+        }
+        List<String> warnings = captureWarnings(Decisions.class, () -> {
+            fixture.engine = Swarms::down;
+            fixture.restart().master(true).run(10);
+            fixture.engine = Swarms::inactive;
+            fixture.run(10);
+        });
+        assertThat(warnings).hasSize(expectedWarnings);
     }
 
     @Test
-    void notesTheEndOfAHealOnceAndNamesAMissingRestartCommand() {
-        rig.methods.put("daemon", _ -> new ApiReply.Ok<>(new Daemon("first", null)));
+    void journalsEndOfHealOnceAndReportsMissingRestartCommand() {
+        fixture.methods.put("daemon", _ -> new ApiReply.Ok<>(new Daemon("first", null)));
 
-        rig.loseLeader().run(150).restart().run(10);
-        assertThat(journal()).containsOnlyOnce("quorum healed").contains("cannot-restart");
+        fixture.loseLeader().run(150).restart().run(10);
+        assertThat(journalText()).containsOnlyOnce("quorum healed").contains("cannot-restart");
     }
 
-    /** The last look asks the same questions as the round beside it. */
+    /** Two runs of a query overlap when the executor's final check repeats a query that a round has started. */
     @Test
-    void anAnswerThatWasOvertakenDoesNotDelayTheNext() {
-        AtomicInteger asked = new AtomicInteger();
-        rig.methods.put("services", _ -> {
-            if (asked.incrementAndGet() == 1) {
-                rig.clock.advance(Duration.ofMillis(1));
-                rig.loop.ask(new Question.Services());
-                rig.clock.advance(Duration.ofMillis(1));
+    void doesNotDelayNextQueryAfterOverlappingRuns() {
+        AtomicInteger queryCount = new AtomicInteger();
+        fixture.methods.put("services", _ -> {
+            if (queryCount.incrementAndGet() == 1) {
+                fixture.clock.advance(Duration.ofMillis(1));
+                fixture.loop.ask(new Question.Services());
+                fixture.clock.advance(Duration.ofMillis(1));
             }
             return new ApiReply.Ok<>(List.of());
         });
         for (int event = 0; event < 2; event++) {
-            rig.loop.tell(new Observation.Changed(Question.Change.SERVICE, rig.clock.moment()));
-            rig.run(1);
+            fixture.loop.tell(new Observation.Changed(Question.Change.SERVICE, fixture.clock.moment()));
+            fixture.run(1);
         }
-        assertThat(asked).hasValue(3);
+        assertThat(queryCount).hasValue(3);
     }
 
-    private void runsADatabase() {
+    /** Adds a service with local data, which must be pinned to this host by a constraint after a force. */
+    private void deployDatabase() {
         var db = new SwarmService(
                 "db", "db", 1, Map.of(), List.of(), 1, false, true, false, SwarmService.Template.of(List.of()));
         var task = new SwarmTask("t", "db", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of());
-        rig.methods.put("services", _ -> new ApiReply.Ok<>(List.of(db)));
-        rig.methods.put("tasks", _ -> new ApiReply.Ok<>(List.of(task)));
+        fixture.methods.put("services", _ -> new ApiReply.Ok<>(List.of(db)));
+        fixture.methods.put("tasks", _ -> new ApiReply.Ok<>(List.of(task)));
     }
 
     @Test
-    void aForceThatNeedsPinsWaitsForItsWatchdog() {
-        runsADatabase();
-        var works = rig.methods.put("startPinWatchdog", _ -> {
+    void doesNotForceUntilRequiredPinWatchdogStarts() {
+        deployDatabase();
+        var original = fixture.methods.put("startPinWatchdog", _ -> {
             throw new IllegalStateException("no memory");
         });
-        rig.run(20).loseLeader().run(120);
-        assertThat(rig.forced).isEmpty();
-        assertThat(rig.loop.world().history().entries().getLast()).satisfies(force -> {
+        fixture.run(20).loseLeader().run(120);
+        assertThat(fixture.forced).isEmpty();
+        assertThat(fixture.loop.world().history().entries().getLast()).satisfies(force -> {
             assertThat(force.result()).isEqualTo(Result.CANCELLED);
             assertThat(force.answer()).contains("no-pin-watchdog");
         });
-        rig.methods.put("startPinWatchdog", works);
-        beforeTheEngineActs(() -> assertThat(rig.watched).containsExactly(new Call.Tie("db", "db", "host1")));
-        assertThat(rig.run(60).forced).hasSize(1);
+        fixture.methods.put("startPinWatchdog", original);
+        whenDockerReceivesForce(() -> assertThat(fixture.watched).containsExactly(new Call.Tie("db", "db", "host1")));
+        assertThat(fixture.run(60).forced).hasSize(1);
     }
 
     @Test
-    void thePinsDoNotWaitForAPollThatHangsSinceTheForce() {
-        runsADatabase();
-        List<Moment> calls = new ArrayList<>();
-        rig.methods.put("pin", _ -> {
-            calls.add(rig.clock.moment());
+    void pinsImmediatelyAfterForceEvenIfRegularPollHangs() {
+        deployDatabase();
+        List<Moment> callTimes = new ArrayList<>();
+        fixture.methods.put("pin", _ -> {
+            callTimes.add(fixture.clock.moment());
             return new ApiReply.Ok<>("");
         });
-        rig.methods.put("observe", _ -> {
-            rig.clock.advance(Duration.ofMillis(1));
-            return rig.engine.get();
+        fixture.methods.put("observe", _ -> {
+            fixture.clock.advance(Duration.ofMillis(1));
+            return fixture.engine.get();
         });
-        beforeTheEngineActs(() -> {
-            rig.clock.advance(Duration.ofSeconds(9));
-            rig.hang();
-            calls.add(rig.clock.moment());
+        whenDockerReceivesForce(() -> {
+            fixture.clock.advance(Duration.ofSeconds(9));
+            fixture.hang();
+            callTimes.add(fixture.clock.moment());
         });
-        rig.run(20).loseLeader().run(60);
-        assertThat(calls).hasSize(2);
-        assertThat(calls.getLast().since(calls.getFirst())).isLessThan(Duration.ofMillis(100));
+        fixture.run(20).loseLeader().run(60);
+        assertThat(callTimes).hasSize(2);
+        assertThat(callTimes.getLast().since(callTimes.getFirst())).isLessThan(Duration.ofMillis(100));
     }
 
+    enum FailingPart {
+        RULE,
+        ADDRESS_POLICY,
+        WORLD_UPDATE
+    }
+
+    /** Each case injects a null that makes one part of the loop throw. */
     @ParameterizedTest
-    @ValueSource(strings = {"rule", "address", "observation"})
-    void aBugInOnePartStopsNeitherTheHealNorTheFindings(String part) {
-        List<String> told = new ArrayList<>();
-        rig.onBug = told::add;
+    @EnumSource
+    void healsAndReportsFindingsDespiteExceptionInOnePart(FailingPart part) {
+        List<String> errors = new ArrayList<>();
+        fixture.onBug = errors::add;
         switch (part) {
-            case "rule" -> rig.methods.put("linksDown", _ -> Collections.singletonMap(1, null));
-            case "address" ->
-                rig.loop.tell(new Observation.Routers(
+            case RULE -> fixture.methods.put("linksDown", _ -> Collections.singletonMap(1, null));
+            case ADDRESS_POLICY ->
+                fixture.loop.tell(new Observation.Routers(
                         "a", List.of(new Serving.Router(null, Serving.Kind.CONFIGURED, Serving.Part.HOLDS, null))));
-            default -> beforeTheEngineActs(() -> rig.loop.tell(new Observation.Recorded(null)));
+            case WORLD_UPDATE -> whenDockerReceivesForce(() -> fixture.loop.tell(new Observation.Recorded(null)));
         }
-        assertThat(Findings.of(rig.run(40).loseLeader().run(10).loop.round(), "a"))
+        assertThat(Findings.of(fixture.run(40).loseLeader().run(10).loop.round(), "a"))
                 .extracting(Finding::code)
                 .contains(Code.SWARM_NO_LEADER);
-        assertThat(rig.run(30).results()).containsExactly(Result.SUCCESS);
-        assertThat(told).isNotEmpty();
+        assertThat(fixture.run(30).results()).containsExactly(Result.SUCCESS);
+        assertThat(errors).isNotEmpty();
     }
 }

@@ -32,6 +32,7 @@ import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.sense.Ports;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -50,40 +51,52 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The real loop of manager m1 on fake ports and a virtual clock. What would run beside a round runs after it. */
+/**
+ * Runs the real {@link Reconciler} of manager m1 against stubbed gateways and a fake clock. Initially the Swarm
+ * has two managers, and m2 is the leader. Tests change the public fields, advance time with {@link #run}, and
+ * inspect what was recorded. Everything is single-threaded: background tasks are queued, and run after each
+ * round.
+ */
 public final class Rig implements HealListener, Threads {
 
     public final FakeClock clock = new FakeClock();
+    /** The {@code --force-new-cluster} requests that Docker has received. */
     public final List<ForceRequest> forced = new ArrayList<>();
+    /** The placement constraints that were handed to the {@link PinWatchdog}. */
     public final List<Call.Tie> watched = new ArrayList<>();
+    /** Each new plan of the force rule, as its kind and reason, for example "wait hold". */
     public final List<String> heard = new ArrayList<>();
 
     /** The ports of other hosts that accept connections. */
     public final Set<Endpoint> answering = new HashSet<>();
 
-    /** Answers of the gateways, by the name of the method. */
+    /** The implementations of gateway methods, by method name. Each receives the call's arguments. */
     public final Map<String, Function<Object[], Object>> methods = new HashMap<>();
 
+    /** Supplies Docker's replies to each poll. */
     public Supplier<EngineReplies> engine = () -> Swarms.hasLeader(2, 2);
+    /** Handles a force. By default it succeeds, and m1 becomes the only manager. */
     public Function<ForceRequest, ApiReply<String>> onForce = _ -> {
         engine = () -> Swarms.hasLeader(1, 1);
         return new ApiReply.Ok<>("m1");
     };
+
     public Runnable onProbe = () -> {};
     public Peers peers = NoPeers.NONE;
     public LocalAddresses addresses = () -> Set.of(Swarms.ip("10.0.0.1"));
-    public Consumer<String> onBug = bug -> {
-        throw new AssertionError(bug);
+    public Consumer<String> onBug = error -> {
+        throw new AssertionError(error);
     };
     public boolean listens = true;
+
     public StateFolder folder;
     public Reconciler loop;
 
-    private final Queue<Runnable> work = new ArrayDeque<>();
+    private final Queue<Runnable> backgroundTasks = new ArrayDeque<>();
     private final Random random = new Random(1);
-    private boolean woken;
+    private boolean roundRequested;
 
-    /** Has seen a leader of two managers. */
+    /** Starts the agent and runs it for one second, so that it has observed the healthy Swarm. */
     public Rig(StateFolder folder) {
         this.folder = folder;
         methods.put("observe", _ -> engine.get());
@@ -91,8 +104,8 @@ public final class Rig implements HealListener, Threads {
             forced.add((ForceRequest) arguments[0]);
             return onForce.apply(forced.getLast());
         });
-        for (String list : List.of("services", "tasks", "containers", "loadBalancers", "standalone")) {
-            methods.put(list, _ -> new ApiReply.Ok<>(List.of()));
+        for (String listMethod : List.of("services", "tasks", "containers", "loadBalancers", "standalone")) {
+            methods.put(listMethod, _ -> new ApiReply.Ok<>(List.of()));
         }
         methods.put("gossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
         methods.put("readSpecs", _ -> new ApiReply.Ok<>(Set.of()));
@@ -107,22 +120,37 @@ public final class Rig implements HealListener, Threads {
                 .withMode(policy);
     }
 
-    /** Starts a new agent on the same folder. */
+    /** Simulates a restart of the agent, which keeps only its state folder. */
     public Rig restart() {
-        work.clear();
+        backgroundTasks.clear();
 
         loop = new Reconciler(
-                Settings.of(config(HealMode.GUARDED)), ports(clock, this), Gate.ALL, this, () -> woken = true);
+                Settings.of(config(HealMode.GUARDED)), ports(clock, this), Gate.ALL, this, () -> roundRequested = true);
         return this;
     }
 
+    /** Returns the stubbed dependencies, for tests that use a sensor without the reconciler. */
+    public Ports ports() {
+        return ports(clock, this);
+    }
+
+    public Ports ports(ManagerProbe managerProbe, Peers peers) {
+        return ports(clock, this, managerProbe, peers);
+    }
+
     Ports ports(HealClock clock, Threads threads) {
+        ManagerProbe probe =
+                endpoint -> (listens && endpoint.host().equals("10.0.0.1")) || answering.contains(endpoint);
+        return ports(clock, threads, probe, peers);
+    }
+
+    private Ports ports(HealClock clock, Threads threads, ManagerProbe managerProbe, Peers peers) {
         return new Ports(
                 fake(SwarmGateway.class),
                 fake(ServiceGateway.class),
                 fake(SwarmAdministration.class),
                 fake(HostGateway.class),
-                endpoint -> (listens && endpoint.host().equals("10.0.0.1")) || answering.contains(endpoint),
+                managerProbe,
                 (witness, _) -> {
                     onProbe.run();
                     return new Witness.Answer(witness, Witness.Outcome.ANSWERED, "asked");
@@ -136,35 +164,32 @@ public final class Rig implements HealListener, Threads {
                 threads);
     }
 
-    public <T> T fake(Class<T> port) {
-        Map<Class<?>, Object> nothing = Map.of(
-                ApiReply.class,
-                new ApiReply.NotAsked<>(),
-                List.class,
-                List.of(),
-                Map.class,
-                Map.of(),
-                Optional.class,
-                Optional.empty(),
-                boolean.class,
-                false);
-        return port.cast(Proxy.newProxyInstance(
-                port.getClassLoader(), new Class<?>[] {port}, (proxy, method, arguments) -> {
+    /** Returns a proxy that uses the {@link #methods}. Other methods use their default or return an empty value. */
+    public <T> T fake(Class<T> type) {
+        Map<Class<?>, Object> emptyValues = Map.ofEntries(
+                Map.entry(ApiReply.class, new ApiReply.NotAsked<>()),
+                Map.entry(List.class, List.of()),
+                Map.entry(Map.class, Map.of()),
+                Map.entry(Optional.class, Optional.empty()),
+                Map.entry(boolean.class, false));
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
                     if (methods.containsKey(method.getName())) {
                         return methods.get(method.getName()).apply(arguments);
                     }
                     return method.isDefault()
                             ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                            : nothing.get(method.getReturnType());
+                            : emptyValues.get(method.getReturnType());
                 }));
     }
 
+    /** Sets whether this host is the VRRP MASTER. */
     public Rig master(boolean master) {
         loop.tell(new Observation.Mastership(master));
         return this;
     }
 
-    /** The other manager is lost, and this host takes the address. */
+    /** Simulates the failure of m2: the Swarm loses its leader, and this host becomes the VRRP MASTER. */
     public Rig loseLeader() {
         engine = () -> Swarms.noLeader(2);
         return master(true);
@@ -173,27 +198,27 @@ public final class Rig implements HealListener, Threads {
     public Rig run(int seconds) {
         Moment end = clock.moment().plus(Duration.ofSeconds(seconds));
         while (clock.moment().isBefore(end) && !Thread.currentThread().isInterrupted()) {
-            woken = false;
+            roundRequested = false;
             Duration pause = loop.step();
-            while (!work.isEmpty()) {
-                work.remove().run();
+            while (!backgroundTasks.isEmpty()) {
+                backgroundTasks.remove().run();
             }
-            clock.advance(woken ? Duration.ofMillis(1) : pause);
+            clock.advance(roundRequested ? Duration.ofMillis(1) : pause);
         }
         return this;
     }
 
-    /** Runs a round whose questions are never answered. */
+    /** Runs a round whose queries never complete. */
     void hang() {
         var _ = loop.step();
-        work.clear();
+        backgroundTasks.clear();
     }
 
     public Plan plan() {
         return loop.round().plan(Rules.FORCE);
     }
 
-    /** {@return how the forces on record have ended} */
+    /** Returns the results of the executed forces in the journal, oldest first. */
     public List<Result> results() {
         return loop.world().history().of(Action.FORCE).stream()
                 .map(History.Entry::result)
@@ -202,17 +227,17 @@ public final class Rig implements HealListener, Threads {
 
     @Override
     public void start(Runnable task) {
-        work.add(task);
+        backgroundTasks.add(task);
     }
 
     @Override
-    public <T, R> List<R> map(List<T> items, Function<T, R> each) {
-        return items.stream().map(each).toList();
+    public <T, R> List<R> map(List<T> items, Function<T, R> mapper) {
+        return items.stream().map(mapper).toList();
     }
 
     @Override
-    public void failed(RuntimeException bug) {
-        onBug.accept(Plan.failed(bug).detail());
+    public void failed(RuntimeException error) {
+        onBug.accept(Plan.failed(error).detail());
     }
 
     @Override

@@ -18,16 +18,16 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The whole loop with one service on this host. */
+/** Tests the periodic service checks in the real {@link Reconciler}, with one service that runs on this host. */
 class ServiceChecksTest {
 
-    private final Rig rig = new Rig(new MemoryFiles());
-    private int rounds;
+    private final Rig fixture = new Rig(new MemoryFiles());
+    private int checkCount;
 
     @BeforeEach
-    void aServiceRunsHere() {
-        rig.answering.add(new Endpoint("10.0.0.2", Endpoint.GOSSIP_PORT));
-        list(
+    void deployServiceOnThisHost() {
+        fixture.answering.add(new Endpoint("10.0.0.2", Endpoint.GOSSIP_PORT));
+        stubList(
                 "services",
                 new SwarmService(
                         "web",
@@ -40,36 +40,41 @@ class ServiceChecksTest {
                         false,
                         false,
                         SwarmService.Template.of(List.of())));
-        list(
+        stubList(
                 "tasks",
                 new SwarmTask("t1", "web", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of("n", "10.0.1.3")));
-        list("containers", new TaskContainer("c1", "t1", "web", "web", "m1", false));
-        rig.methods.put("checkStandalone", _ -> {
-            rounds++;
+        stubContainer(/* paused= */ false);
+        // Each service check calls this method exactly once.
+        fixture.methods.put("checkStandalone", _ -> {
+            checkCount++;
             return List.of();
         });
-        rig.run(70);
-        rounds = 0;
+        fixture.run(70);
+        checkCount = 0;
     }
 
-    private void list(String method, Object item) {
-        rig.methods.put(method, _ -> new ApiReply.Ok<>(List.of(item)));
+    private void stubContainer(boolean paused) {
+        stubList("containers", new TaskContainer("c1", "t1", "web", "web", "m1", paused));
     }
 
-    @Test
-    void theRoutineIsSeldom() {
-        rig.run(3600);
-        assertThat(rounds).isEqualTo(6);
-        rig.engine = () -> Swarms.hasLeader(1, 1);
-        rig.run(30);
-        assertThat(rounds).isEqualTo(7);
+    private void stubList(String method, Object item) {
+        fixture.methods.put(method, _ -> new ApiReply.Ok<>(List.of(item)));
     }
 
     @Test
-    void aPausedContainerIsAFault() {
-        list("containers", new TaskContainer("c1", "t1", "web", "web", "m1", true));
-        rig.loop.tell(new Observation.Changed(Question.Change.CONTAINER, rig.clock.moment()));
-        assertThat(ServiceHealth.of(rig.run(10).loop.world()).orElseThrow().text())
+    void checksEveryTenMinutesAndAfterNodesChange() {
+        fixture.run(3600);
+        assertThat(checkCount).isEqualTo(6);
+        fixture.engine = () -> Swarms.hasLeader(1, 1);
+        fixture.run(30);
+        assertThat(checkCount).isEqualTo(7);
+    }
+
+    @Test
+    void reportsPausedContainerAsFault() {
+        stubContainer(/* paused= */ true);
+        fixture.loop.tell(new Observation.Changed(Question.Change.CONTAINER, fixture.clock.moment()));
+        assertThat(ServiceHealth.of(fixture.run(10).loop.world()).orElseThrow().text())
                 .contains("docker unpause c1");
     }
 }

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.Hosts;
 import java.time.Duration;
 
-/** There is no channel: nobody can be asked. */
+/** The {@link Peers} of an agent without a peer channel: no peers are known, and every request fails. */
 public class NoPeers implements Peers {
     public static final Peers NONE = new NoPeers();
 
@@ -18,7 +18,7 @@ public class NoPeers implements Peers {
     }
 
     @Override
-    public PeerReply ask(String agent, PeerRequest request, Duration within) {
+    public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
         return new PeerReply.NoAnswer("the channel between the agents is not open");
     }
 }

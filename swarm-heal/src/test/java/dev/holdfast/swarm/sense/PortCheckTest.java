@@ -26,10 +26,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Two tasks of web run on m1, this host. */
+/**
+ * Tests how {@link ClientSensor} checks ingress ports. The Swarm has the nodes m1 to m3 at 127.0.0.1 to
+ * 127.0.0.3. The service "web" has two tasks, both on the local node m1.
+ */
 class PortCheckTest {
 
-    private static List<CheckResult> check(ManagerProbe probe, String protocol, int... numbers) {
+    private static List<CheckResult> check(ManagerProbe probe, String protocol, int... portNumbers) {
         List<SwarmNode> nodes = IntStream.rangeClosed(1, 3)
                 .mapToObj(n -> new SwarmNode(
                         "m" + n,
@@ -43,7 +46,7 @@ class PortCheckTest {
                         null,
                         SwarmNode.Traits.NONE))
                 .toList();
-        var ports = IntStream.of(numbers)
+        var ports = IntStream.of(portNumbers)
                 .mapToObj(port -> new SwarmService.PublishedPort(protocol, port, true))
                 .toList();
         var task = new SwarmTask("t", "web", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of());
@@ -84,29 +87,33 @@ class PortCheckTest {
     }
 
     @Test
-    void eachPortOnEachNodeIsJudgedByItself() {
-        assertThat(faults(to -> to.port() != 443, 80, 443)).hasSize(3).allMatch(text -> text.contains("443"));
-        assertThat(faults(to -> !to.host().endsWith("1"), 80)).containsExactly("web at m1, port 80: does not answer");
+    void reportsEachPortOnEachNodeSeparately() {
+        assertThat(faults(endpoint -> endpoint.port() != 443, 80, 443))
+                .hasSize(3)
+                .allMatch(text -> text.contains("443"));
+        assertThat(faults(endpoint -> !endpoint.host().endsWith("1"), 80))
+                .containsExactly("web at m1, port 80: does not answer");
     }
 
     @Test
-    void theOwnMeshPortIsTriedForEachTask() {
-        AtomicInteger turn = new AtomicInteger();
-        assertThat(faults(to -> !to.host().endsWith("1") || turn.incrementAndGet() % 3 != 0, 80))
+    void connectsToLocalIngressPortOncePerTask() {
+        AtomicInteger localConnections = new AtomicInteger();
+        assertThat(faults(
+                        endpoint -> !endpoint.host().endsWith("1") || localConnections.incrementAndGet() % 3 != 0, 80))
                 .containsExactly("web at m1, port 80: answers only some connections");
     }
 
-    /** sshd locks a source out after some fifteen connections without a login. */
+    /** More connections would be harmful: sshd blocks a source after about fifteen connections without a login. */
     @Test
-    void aMeshPortOfAnotherNodeGetsOneConnection() {
+    void connectsToRemoteIngressPortOnlyOnce() {
         AtomicInteger connections = new AtomicInteger();
-        check(to -> !to.host().endsWith("3") || connections.incrementAndGet() > 0, "tcp", 80);
+        check(endpoint -> !endpoint.host().endsWith("3") || connections.incrementAndGet() > 0, "tcp", 80);
         assertThat(connections).hasValue(1);
     }
 
-    /** The engine holds each ingress port with a socket that never accepts. It answers if the rule that forwards the port is gone. */
+    /** Docker reserves each ingress port with a socket, which gets the connections if the forwarding rule is gone. */
     @Test
-    void anIngressPortThatEndsOnThisHostIsDead() throws IOException {
+    void reportsIngressPortThatIsNotForwarded() throws IOException {
         try (ServerSocket placeholder = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"))) {
             assertThat(faults(new ManagerProbe.TcpManagerProbe(), placeholder.getLocalPort()))
                     .first()
@@ -116,7 +123,7 @@ class PortCheckTest {
     }
 
     @Test
-    void aUdpPortIsNamedAsNotChecked() {
+    void reportsUdpPortAsNotChecked() {
         assertThat(check(_ -> true, "udp", 80))
                 .extracting(CheckResult::text)
                 .containsExactly("not checked: port 80/udp of web, because only TCP ports can be tried");

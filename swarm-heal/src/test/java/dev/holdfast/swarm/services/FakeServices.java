@@ -12,7 +12,7 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import java.util.List;
 import java.util.Set;
 
-/** An engine without services; tests override what they need. */
+/** A {@link ServiceGateway} for a Swarm without services or containers. It ignores all changes. */
 public class FakeServices implements ServiceGateway {
 
     @Override

@@ -15,25 +15,29 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 
-/** Whether a manager that has dropped out may leave and join again now. */
+/**
+ * The decision whether a manager that has dropped out of the Swarm may leave and join again now. The agent of a
+ * healthy manager makes it when the agent of the dropped-out manager requests readmission.
+ */
 public sealed interface Admission {
     /**
-     * It may join.
+     * The host may join.
      *
-     * @param asManager false if its node was demoted while it was away
-     * @param managers where to join, the leader first
+     * @param asManager false if an operator demoted its node in the meantime
+     * @param managers the addresses to join through, the leader first
      */
     record Granted(boolean asManager, List<Endpoint> managers) implements Admission {}
 
-    /** It may not. {@link Reason#CHANGE_UNDER_WAY} means: not yet. */
+    /** The host may not join. With {@link Reason#CHANGE_UNDER_WAY}, it should retry shortly. */
     record Refused(Reason reason, String detail) implements Admission {}
 
-    /** {@return whether this agent can tell others what a leader says} */
+    /** Returns whether a recent poll showed a leader, so that this agent's view of the cluster is authoritative. */
     static boolean speaksForLeader(World world) {
         return world.engine().isFresh(world.now())
                 && world.engine().withLeader().map(SwarmSnapshot::cluster).isPresent();
     }
 
+    /** Decides on the request of the host whose former node has the given id. */
     static Admission of(World world, String nodeId) {
         if (!speaksForLeader(world)) {
             return new Refused(Reason.NO_LEADER, "");
@@ -41,16 +45,16 @@ public sealed interface Admission {
         if (!Readmission.mayReturn(world, nodeId)) {
             return new Refused(Reason.NOT_READMITTED, "that node has not dropped out");
         }
-        Plan harm = OldEntries.harmOfLeaving(world, nodeId);
-        if (harm != null) {
+        Plan blocker = OldEntries.harmOfLeaving(world, nodeId);
+        if (blocker != null) {
             return new Refused(
-                    harm instanceof Plan.Refuse ? harm.reason() : Reason.CHANGE_UNDER_WAY,
-                    harm instanceof Plan.Act ? harm.explanation() : harm.detail());
+                    blocker instanceof Plan.Refuse ? blocker.reason() : Reason.CHANGE_UNDER_WAY,
+                    blocker instanceof Plan.Act ? blocker.explanation() : blocker.detail());
         }
         if (Readmission.isInTheWay(world, nodeId)) {
-            Plan plan = Gate.ALL.decide(Rules.OLD_ENTRIES, world);
+            Plan demotionPlan = Gate.ALL.decide(Rules.OLD_ENTRIES, world);
             boolean demoted = Readmission.standing(world, nodeId).kind() == PeerReply.NodeStatus.Kind.LIMBO;
-            return demoted || plan instanceof Plan.Act || plan instanceof Plan.Wait
+            return demoted || demotionPlan instanceof Plan.Act || demotionPlan instanceof Plan.Wait
                     ? new Refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first")
                     : new Refused(
                             Reason.WOULD_LOSE_QUORUM,

@@ -32,154 +32,166 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the wish of a rule into a plan. It is asked in each round, and again after the journal line, right before the call. Pure.
+ * The safety checks that every action must pass, whichever {@link Rule} proposes it. The gate either returns the
+ * proposal, or a plan that explains why the action must wait or is refused.
  *
- * @param checks all of them, except in the tests that show why each is there
- * @param wishes asks a rule what it wants; the same tests leave out a rule or a condition here
+ * <p>The gate is a pure function of the {@link World}. It runs in every reconciliation round, and again in the
+ * executor's <em>final check</em>: after the action has been journaled and announced to the other agents, and
+ * right before it is executed.
+ *
+ * @param checks the checks to apply; only tests use a subset
+ * @param wishes obtains a rule's proposal; tests replace it to disable a rule or a condition
  */
 public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
 
     public static final Gate ALL = new Gate(List.of(Check.values()));
 
-    /** How old a fact may be at the call: longer than a probe takes, shorter than an election. */
+    /** The maximum age of a query result in the final check: longer than a probe, shorter than an election. */
     public static final Duration LAST_LOOK = Duration.ofSeconds(6);
 
-    /** What must pass before others are asked for their consent. The rest are short delays. */
-    private static final Gate BEFORE_ASKING =
+    /** The checks that must pass before peers are asked for consent. The omitted checks cause only short delays. */
+    private static final Gate BEFORE_CONSENT =
             new Gate(List.copyOf(EnumSet.complementOf(EnumSet.of(Check.FRESH, Check.TURN, Check.CONSENT))));
 
     public Gate(List<Check> checks) {
         this(checks, Rule::decide);
     }
 
-    /** The checks, in their order. */
+    /** The checks, in the order in which they are applied. */
     public enum Check {
-        /** The wish has lasted for the rule's grace. */
+        /** The rule has proposed the action throughout its grace period. */
         GRACE,
         /** The configuration has not switched the action off. */
         SWITCH,
-        /** The action's limit is not used up. */
+        /** The action is within its rate limit and is not backing off. */
         LIMIT,
-        /** The journal works, so that the call is counted and can be finished. */
+        /** The journal is writable, so that the action is counted and can be resumed after a crash. */
         JOURNAL,
-        /** All facts are young, and newer than the last action. */
+        /** All query results are recent, and newer than the last action. */
         FRESH,
         /** The Swarm keeps its quorum. */
         QUORUM,
-        /** No service is parted from its data. */
+        /** No service is separated from its data. */
         DATA,
-        /** No other host acts on the cluster. */
+        /** No other host is executing a cluster-wide action. */
         TURN,
-        /** The agent does more than observe. Late, so that it tells what it would really do. */
+        /** The policy is not {@code observe}. Checked late, so that "would act" means that the action is safe. */
         OBSERVE,
-        /** The hosts whose help it takes have no objection. */
+        /** The peers whose cooperation the action needs have agreed. */
         CONSENT
     }
 
-    /** {@return what a rule wants, if that may be done now; otherwise why not} */
+    /** Evaluates the rule and, if it proposes an action, applies the checks to that action. */
     public Plan decide(Rule rule, World world) {
-        Plan wish = wishes.apply(rule, world);
-        return wish instanceof Plan.Act act ? admit(act, rule, world) : wish;
+        Plan proposal = wishes.apply(rule, world);
+        return proposal instanceof Plan.Act act ? admit(act, rule, world) : proposal;
     }
 
-    /** {@return the wish, or the objection of the first check that has one} If only pins are missing, they take its place. */
-    public Plan admit(Plan.Act wish, Rule rule, World world) {
-        boolean ordered = wish.reason() == Reason.ORDERED;
-        Plan next = wish;
+    /**
+     * Returns the proposal if all checks pass, otherwise the objection of the first check that fails. If the action
+     * only requires that services are first pinned to the nodes with their data, returns the action that pins them.
+     */
+    public Plan admit(Plan.Act proposal, Rule rule, World world) {
+        boolean byOperator = proposal.reason() == Reason.ORDERED;
+        Plan admitted = proposal;
         for (Check check : checks) {
             Plan objection = switch (check) {
-                case GRACE -> grace(wish, rule, world);
-                case SWITCH -> switchedOff(wish, world.settings().heal());
-                case LIMIT -> ordered ? null : world.history().overLimit(wish.call(), world.now());
-                case JOURNAL -> journal(world);
+                case GRACE -> checkGracePeriod(proposal, rule, world);
+                case SWITCH -> checkEnabled(proposal, world.settings().heal());
+                case LIMIT -> byOperator ? null : world.history().overLimit(proposal.call(), world.now());
+                case JOURNAL -> checkJournal(world);
                 case FRESH ->
-                    stale(wish, rule, world).isEmpty() ? null : new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
-                case QUORUM -> quorum(wish, world);
-                case DATA -> DataCheck.of(wish, world);
-                case TURN -> ordered ? null : turn(wish, world);
-                case OBSERVE -> !ordered && onlyObserves(wish, world) ? new Plan.Would(wish) : null;
-                case CONSENT -> consent(wish, rule, world);
+                    stale(proposal, rule, world).isEmpty()
+                            ? null
+                            : new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
+                case QUORUM -> checkQuorum(proposal, world);
+                case DATA -> DataCheck.of(proposal, world);
+                case TURN -> byOperator ? null : checkTurn(proposal, world);
+                case OBSERVE -> !byOperator && onlyObserves(proposal, world) ? new Plan.Would(proposal) : null;
+                case CONSENT -> checkConsent(proposal, rule, world);
             };
             if (objection instanceof Plan.Act pin) {
-                next = Objects.requireNonNullElse(world.history().overLimit(pin.call(), world.now()), pin);
+                admitted = Objects.requireNonNullElse(world.history().overLimit(pin.call(), world.now()), pin);
             } else if (objection != null) {
                 return objection;
             }
         }
-        return next;
+        return admitted;
     }
 
-    /** {@return all that a wish and its admission rest on} */
-    public static List<Need> needs(Plan.Act wish, Rule rule, World world) {
-        List<Need> needs = new ArrayList<>(rule.needs(world));
-        // Pins that stand in for a wish rest on the same facts.
-        needs.addAll(DataCheck.needs(
-                wish.action() == Action.PIN && rule.decide(world) instanceof Plan.Act own ? own : wish, world));
-        if (isAnnounced(wish, world) && wish.action().scope() == Action.Scope.CLUSTER) {
+    /** Returns the queries that the rule and the checks need in order to decide on the proposal. */
+    public static List<Need> needs(Plan.Act proposal, Rule rule, World world) {
+        List<Need> requests = new ArrayList<>(rule.needs(world));
+        // A pin action that the gate substituted for the rule's proposal needs the same data as that proposal.
+        Plan.Act original =
+                proposal.action() == Action.PIN && rule.decide(world) instanceof Plan.Act act ? act : proposal;
+        requests.addAll(DataCheck.needs(original, world));
+        if (isAnnounced(proposal, world) && proposal.action().scope() == Action.Scope.CLUSTER) {
             contenders(Hosts.PRESENT, world)
-                    .forEach(other -> needs.add(new Need(new Question.Report(other.agent()), LAST_LOOK)));
+                    .forEach(peer -> requests.add(new Need(new Question.Report(peer.agent()), LAST_LOOK)));
         }
-        rule.consent(wish, world)
+        rule.consent(proposal, world)
                 .filter(_ -> world.engine().isFresh(world.now())
-                        && BEFORE_ASKING.admit(wish, rule, world).equals(wish))
-                .ifPresent(question -> needs.add(new Need(question, LAST_LOOK)));
-        if (wish.action().scope() != Action.Scope.KERNEL) {
-            needs.add(new Need(new Question.Poll(), LAST_LOOK));
+                        && BEFORE_CONSENT.admit(proposal, rule, world).equals(proposal))
+                .ifPresent(query -> requests.add(new Need(query, LAST_LOOK)));
+        if (proposal.action().scope() != Action.Scope.KERNEL) {
+            requests.add(new Need(new Question.Poll(), LAST_LOOK));
         }
-        return needs;
+        return requests;
     }
 
-    /** {@return the questions whose answers are too old to act on} */
-    public static List<Question<?>> stale(Plan.Act wish, Rule rule, World world) {
+    /** Returns the queries whose results are missing or too old to act on. */
+    public static List<Question<?>> stale(Plan.Act proposal, Rule rule, World world) {
         List<Question<?>> stale = new ArrayList<>();
-        for (Need need : needs(wish, rule, world)) {
+        for (Need request : needs(proposal, rule, world)) {
             Duration maxAge =
-                    isAnnounced(wish, world) ? LAST_LOOK : need.every().plus(SwarmSnapshot.MAX_AGE);
-            Timed<?> answer = world.answers().to(need.question()).orElse(null);
-            if (answer == null
-                    || !answer.seen().isFresh(maxAge, world.now())
-                    || world.history().hasChangedSince(answer.asked())) {
-                stale.add(need.question());
+                    isAnnounced(proposal, world) ? LAST_LOOK : request.every().plus(SwarmSnapshot.MAX_AGE);
+            Timed<?> result = world.answers().to(request.question()).orElse(null);
+            if (result == null
+                    || !result.seen().isFresh(maxAge, world.now())
+                    || world.history().hasChangedSince(result.asked())) {
+                stale.add(request.question());
             }
         }
         return stale;
     }
 
-    /** A restart for another host's force finishes nothing that this host has begun. */
-    private static boolean onlyObserves(Plan.Act wish, World world) {
-        return onlyObserves(wish.reason() == Reason.OVERLAY_SPLIT ? Action.FORCE : wish.action(), world);
+    /** A Docker restart after another host's force starts a new procedure on this host, just as a force does. */
+    private static boolean onlyObserves(Plan.Act proposal, World world) {
+        return onlyObserves(proposal.reason() == Reason.OVERLAY_SPLIT ? Action.FORCE : proposal.action(), world);
     }
 
-    /** {@return whether this agent would only say that it wants such an action} */
+    /** Returns whether the policy lets the agent only report the action, not execute it. */
     public static boolean onlyObserves(Action action, World world) {
         return action.step() == Action.Step.BEGINS && world.settings().heal().mode() == HealMode.OBSERVE;
     }
 
-    /** {@return whether a user's script may force in this agent's place} */
-    public static boolean leavesForceToScripts(HealMode inFile) {
-        return inFile == HealMode.OBSERVE;
+    /** Returns whether, under this policy, a user's script may force a new cluster instead of the agent. */
+    public static boolean leavesForceToScripts(HealMode configuredPolicy) {
+        return configuredPolicy == HealMode.OBSERVE;
     }
 
-    private static boolean isAnnounced(Plan.Act wish, World world) {
+    /** Returns whether the proposal is already journaled as running, which means that this is the final check. */
+    private static boolean isAnnounced(Plan.Act proposal, World world) {
         return world.history()
                 .running()
-                .filter(entry -> entry.act().sameAs(wish))
+                .filter(entry -> entry.act().sameAs(proposal))
                 .isPresent();
     }
 
-    private static @Nullable Plan grace(Plan.Act wish, Rule rule, World world) {
-        Moment until = world.timers().wantedSince(wish, world.now()).plus(rule.grace(wish, world));
-        return world.now().isBefore(until) ? new Plan.Wait(Reason.GRACE, wish.explanation(), until) : null;
+    private static @Nullable Plan checkGracePeriod(Plan.Act proposal, Rule rule, World world) {
+        Moment until = world.timers().wantedSince(proposal, world.now()).plus(rule.grace(proposal, world));
+        return world.now().isBefore(until) ? new Plan.Wait(Reason.GRACE, proposal.explanation(), until) : null;
     }
 
-    private static @Nullable Plan switchedOff(Plan.Act wish, HealConfig config) {
-        return Set.of(Action.LEAVE, Action.JOIN, Action.ABORT_JOIN).contains(wish.action())
+    private static @Nullable Plan checkEnabled(Plan.Act proposal, HealConfig config) {
+        return Set.of(Action.LEAVE, Action.JOIN, Action.ABORT_JOIN).contains(proposal.action())
                         && config.rejoin() == HealConfig.RejoinMode.OFF
-                ? new Plan.Refuse(Reason.REJOIN_OFF, wish.explanation())
+                ? new Plan.Refuse(Reason.REJOIN_OFF, proposal.explanation())
                 : null;
     }
 
-    private static @Nullable Plan journal(World world) {
+    private static @Nullable Plan checkJournal(World world) {
         Storage storage = world.answer(new Question.Disk()).orElse(null);
         if (storage == null) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "the journal is not read yet", world.now());
@@ -189,83 +201,91 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
                 : null;
     }
 
-    private static @Nullable Plan quorum(Plan.Act wish, World world) {
-        List<Action.Risk> risks = wish.action().risks();
+    private static @Nullable Plan checkQuorum(Plan.Act proposal, World world) {
+        List<Action.Risk> risks = proposal.action().risks();
         List<Manager> managers = world.managers();
         if (!world.hasLeader()) {
-            // Whether a node without a leader may force or leave is the whole matter of those two rules.
+            // Forcing and leaving are meant for a node without a leader, and their rules check the quorum themselves.
             boolean mayVote =
                     world.engine().is(SwarmState.ELECTING) || world.engine().is(SwarmState.NO_LEADER);
-            boolean harms =
-                    risks.contains(Action.Risk.CHANGES_MANAGERS) || (mayVote && wish.action() == Action.RESTART_ENGINE);
-            return harms ? new Plan.Refuse(Reason.NO_LEADER, wish.explanation()) : null;
+            boolean unsafe = risks.contains(Action.Risk.CHANGES_MANAGERS)
+                    || (mayVote && proposal.action() == Action.RESTART_ENGINE);
+            return unsafe ? new Plan.Refuse(Reason.NO_LEADER, proposal.explanation()) : null;
         }
-        Quorum after;
-        if (wish.action() == Action.DEMOTE) {
-            after = Quorum.reached(Manager.without(managers, wish.subject()));
-        } else if (risks.contains(Action.Risk.COSTS_A_VOTE) && managers.size() > 1 && !discardsFork(wish, world)) {
-            after = Quorum.of(managers, manager -> manager.isReached() && keepsVoting(manager, wish, world));
+        Quorum remaining;
+        if (proposal.action() == Action.DEMOTE) {
+            remaining = Quorum.reached(Manager.without(managers, proposal.subject()));
+        } else if (risks.contains(Action.Risk.COSTS_A_VOTE) && managers.size() > 1 && !discardsFork(proposal, world)) {
+            remaining = Quorum.of(managers, manager -> manager.isReached() && keepsVoting(manager, proposal, world));
         } else {
             return null;
         }
-        return after.holds()
+        return remaining.holds()
                 ? null
                 : new Plan.Refuse(
-                        Reason.WOULD_LOSE_QUORUM, "after " + wish.action().label() + ": " + after.text());
+                        Reason.WOULD_LOSE_QUORUM, "after " + proposal.action().label() + ": " + remaining.text());
     }
 
-    private static boolean discardsFork(Plan.Act wish, World world) {
-        return wish.reason() == Reason.STALE_FORK && world.settings().heal().rejoin() == HealConfig.RejoinMode.FORCE;
-    }
-
-    /** The leader notices a loss late, and knows no agent's intent. So a vote counts only if the agent there confirms it. */
-    private static boolean keepsVoting(Manager manager, Plan.Act wish, World world) {
-        return !manager.id().equals(world.nodeId())
-                && world.agents(Hosts.PRESENT).stream()
-                        .flatMap(
-                                heard -> isAnnounced(wish, world) ? justAsked(heard, world).stream() : Stream.of(heard))
-                        .anyMatch(report -> report.nodeId().equals(manager.id()) && report.seesLeader());
-    }
-
-    private static Optional<AgentReport> justAsked(AgentReport heard, World world) {
-        return world.answer(new Question.Report(heard.agent())).flatMap(report -> report);
+    /** Returns whether the node leaves the outdated half of a split cluster, whose quorum may be sacrificed. */
+    private static boolean discardsFork(Plan.Act proposal, World world) {
+        return proposal.reason() == Reason.STALE_FORK
+                && world.settings().heal().rejoin() == HealConfig.RejoinMode.FORCE;
     }
 
     /**
-     * Each host first announces its action and then asks the others, so of two at least one sees the other. Then the greater node id gives up,
-     * and the smaller one looks again. This is the one-bit mutual exclusion of Burns and Lynch.
+     * Returns whether the manager can be relied on to vote while this node is away. The leader notices failures
+     * late, so the manager's own agent must confirm that it sees a leader.
      */
-    private static @Nullable Plan turn(Plan.Act wish, World world) {
-        if (wish.action().scope() != Action.Scope.CLUSTER) {
+    private static boolean keepsVoting(Manager manager, Plan.Act proposal, World world) {
+        return !manager.id().equals(world.nodeId())
+                && world.agents(Hosts.PRESENT).stream()
+                        .flatMap(cached -> isAnnounced(proposal, world)
+                                ? fetchedReport(cached, world).stream()
+                                : Stream.of(cached))
+                        .anyMatch(report -> report.nodeId().equals(manager.id()) && report.seesLeader());
+    }
+
+    private static Optional<AgentReport> fetchedReport(AgentReport cached, World world) {
+        return world.answer(new Question.Report(cached.agent())).flatMap(report -> report);
+    }
+
+    /**
+     * Ensures that only one host runs a cluster-wide action at a time. Each host first announces its action and then
+     * queries its peers, so at least one of two contenders sees the other. The host with the greater node id backs
+     * off, and the other retries at once. This is the one-bit mutual exclusion algorithm of Burns and Lynch.
+     */
+    private static @Nullable Plan checkTurn(Plan.Act proposal, World world) {
+        if (proposal.action().scope() != Action.Scope.CLUSTER) {
             return null;
         }
-        AgentReport first = contenders(SwarmSnapshot.MAX_AGE, world)
-                .map(heard -> justAsked(heard, world).orElse(heard))
+        AgentReport contender = contenders(SwarmSnapshot.MAX_AGE, world)
+                .map(cached -> fetchedReport(cached, world).orElse(cached))
                 .filter(report -> report.intent() != null)
                 .min(Comparator.comparing(AgentReport::nodeId))
                 .orElse(null);
-        if (first == null) {
+        if (contender == null) {
             return null;
         }
         Moment until =
-                first.nodeId().compareTo(world.nodeId()) < 0 ? world.now().plus(LAST_LOOK) : world.now();
+                contender.nodeId().compareTo(world.nodeId()) < 0 ? world.now().plus(LAST_LOOK) : world.now();
         return new Plan.Wait(
                 Reason.OTHER_HOST_ACTS,
-                first.agent() + ": " + Objects.requireNonNull(first.intent()).label(),
+                contender.agent() + ": "
+                        + Objects.requireNonNull(contender.intent()).label(),
                 until);
     }
 
-    /** A node that is stopped has no id, and may belong to any cluster. */
-    private static Stream<AgentReport> contenders(Duration age, World world) {
-        return world.heard(age).stream()
-                .filter(other -> world.isSameCluster(other)
-                        || other.nodeId().isEmpty()
+    /** Returns the peers that might act on this cluster. A stopped node has no id and may belong to any cluster. */
+    private static Stream<AgentReport> contenders(Duration maxAge, World world) {
+        return world.heard(maxAge).stream()
+                .filter(peer -> world.isSameCluster(peer)
+                        || peer.nodeId().isEmpty()
                         || world.nodeId().isEmpty());
     }
 
-    private static @Nullable Plan consent(Plan.Act wish, Rule rule, World world) {
-        return rule.consent(wish, world)
-                .flatMap(question -> world.answer(question)
+    private static @Nullable Plan checkConsent(Plan.Act proposal, Rule rule, World world) {
+        return rule.consent(proposal, world)
+                .flatMap(query -> world.answer(query)
                         .orElseGet(() -> Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()))))
                 .orElse(null);
     }

@@ -16,12 +16,12 @@ import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 
-/** What this agent tells the others each second. */
+/** Builds the {@link AgentReport} that this agent sends to its peers every second. */
 public final class OwnReport {
 
     private OwnReport() {}
 
-    /** {@return the report of an agent that watches no Swarm} */
+    /** Returns the report of an agent on which Swarm support is disabled. */
     public static AgentReport withoutSwarm(String agent, boolean master) {
         return new AgentReport(
                 agent,
@@ -46,9 +46,9 @@ public final class OwnReport {
 
     public static AgentReport of(String agent, World world) {
         Timed<Engine.Reading> poll = world.engine().poll();
-        SwarmSnapshot seen = world.engine().snapshot();
-        // An engine that hangs has no state.
-        SwarmSnapshot fresh = world.engine().isFresh(world.now()) ? seen : null;
+        SwarmSnapshot snapshot = world.engine().snapshot();
+        // While Docker hangs, the last snapshot is stale and its state is not reported.
+        SwarmSnapshot fresh = world.engine().isFresh(world.now()) ? snapshot : null;
         return new AgentReport(
                 agent,
                 world.role().isMaster(),
@@ -56,8 +56,8 @@ public final class OwnReport {
                 poll == null || fresh == null
                         ? 0
                         : poll.seen().since(poll.since()).toMillis(),
-                seen == null ? "" : seen.nodeId(),
-                seen == null ? "" : seen.nodeAddress(),
+                snapshot == null ? "" : snapshot.nodeId(),
+                snapshot == null ? "" : snapshot.nodeAddress(),
                 world.clusterId(),
                 fresh == null ? "" : fresh.leader().map(Manager::id).orElse(""),
                 world.version(),

@@ -21,53 +21,54 @@ import java.util.Set;
 import java.util.function.BinaryOperator;
 
 /**
- * What all rules and the gate make of one world. Pure.
+ * The outcome of one reconciliation round: every rule evaluated against one {@link World}, and every proposed
+ * action passed through the {@link Gate}. Computing a round has no side effects; the reconciler acts on it.
  *
- * @param plans of each rule, after the gate
- * @param wishes what the rules want, before the gate
- * @param needs every question to keep asking, with the shortest pause that anybody wants
+ * @param plans the plan of each rule, after the gate's checks
+ * @param wishes the actions that the rules propose, before the gate's checks
+ * @param needs every query to keep running, with the shortest interval requested for it
  */
 public record Round(World world, Map<Rules, Plan> plans, List<Plan.Act> wishes, Map<Question.Key, Duration> needs) {
 
     public static Round of(World world, Gate gate) {
         Map<Rules, Plan> plans = new EnumMap<>(Rules.class);
-        List<Plan.Act> wishes = new ArrayList<>();
-        List<Need> all = new ArrayList<>(Watch.needs(world));
-        all.addAll(AddressPolicy.needs(world));
+        List<Plan.Act> proposals = new ArrayList<>();
+        List<Need> requests = new ArrayList<>(Watch.needs(world));
+        requests.addAll(AddressPolicy.needs(world));
         for (Rules rule : Rules.values()) {
             try {
                 Plan plan = gate.wishes().apply(rule, world);
-                if (plan instanceof Plan.Act wish) {
-                    wishes.add(wish);
-                    all.addAll(Gate.needs(wish, rule, world));
-                    plans.put(rule, gate.admit(wish, rule, world));
+                if (plan instanceof Plan.Act proposal) {
+                    proposals.add(proposal);
+                    requests.addAll(Gate.needs(proposal, rule, world));
+                    plans.put(rule, gate.admit(proposal, rule, world));
                 } else {
-                    all.addAll(rule.needs(world));
+                    requests.addAll(rule.needs(world));
                     plans.put(rule, plan);
                 }
             } catch (RuntimeException e) {
-                // Without a round no sensor would be asked again, so the same world would fail for ever.
+                // The round must complete. Otherwise no query would run, and the same world would fail forever.
                 plans.put(rule, Plan.failed(e));
             }
         }
-        Map<Question.Key, Duration> needs = new LinkedHashMap<>();
-        all.forEach(
-                need -> needs.merge(need.question().key(), need.every(), BinaryOperator.minBy(Duration::compareTo)));
-        return new Round(world, plans, wishes, needs);
+        Map<Question.Key, Duration> intervals = new LinkedHashMap<>();
+        requests.forEach(request ->
+                intervals.merge(request.question().key(), request.every(), BinaryOperator.minBy(Duration::compareTo)));
+        return new Round(world, plans, proposals, intervals);
     }
 
     public Plan plan(Rules rule) {
         return Objects.requireNonNull(plans.get(rule));
     }
 
-    /** {@return the same round, with another plan for one rule} */
+    /** Returns a copy of this round with the plan of one rule replaced. */
     public Round with(Rules rule, Plan plan) {
         Map<Rules, Plan> changed = new EnumMap<>(plans);
         changed.put(rule, plan);
         return new Round(world, changed, wishes, needs);
     }
 
-    /** {@return what the world must learn from this round} */
+    /** Returns the observation that feeds this round's outcome back into the world. */
     public Observation planned() {
         Set<Reason> refusals = EnumSet.noneOf(Reason.class);
         for (Plan plan : plans.values()) {

@@ -8,7 +8,14 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The table of all that Holdfast does to Docker. The gate enforces each row. Users read the comments in the reference. */
+/**
+ * The kinds of change that Holdfast makes to Docker and the kernel, each with the scope, rate limit and risks
+ * that the gate enforces for it. A {@link Call} is an action with its arguments.
+ *
+ * <p>The comments on the constants also appear in the user reference. There, a "force" is
+ * {@code docker swarm init --force-new-cluster}, and a "pin" is a placement constraint that keeps a service on
+ * the node with its data.
+ */
 public enum Action implements LabelledEnum {
     /** Makes this node the only manager, after the quorum is lost. */
     FORCE(Call.Force.class, Scope.CLUSTER, new Limit(30, Duration.ZERO), Step.BEGINS, Risk.STOPS_TASKS),
@@ -73,39 +80,41 @@ public enum Action implements LabelledEnum {
     UNPIN(Call.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.FINISHES),
     ;
 
-    /** Whom an action concerns. */
+    /** How far the effect of an action reaches, which determines the coordination that it needs. */
     public enum Scope implements LabelledEnum {
-        /** This host's network. It is done also while the engine hangs. */
+        /** The action changes only this host's networking, so it may run even while Docker hangs. */
         KERNEL,
-        /** It does no harm if other hosts act at the same time. */
+        /** The action calls the Docker daemon, and is safe while other hosts act at the same time. */
         ENGINE,
-        /** One host at a time. */
+        /** The action affects the whole cluster, so only one host may act at a time. */
         CLUSTER
     }
 
-    /** The place of an action in its procedure. */
+    /** The position of an action in a multi-step procedure. */
     public enum Step {
+        /** The action starts a procedure. The {@code observe} policy suppresses it. */
         BEGINS,
-        /** It ends what Holdfast has begun. So it is done also after a switch to {@code observe}. */
+        /** The action continues a started procedure, so it runs even after a switch to {@code observe}. */
         FINISHES
     }
 
-    /** What can go wrong. The gate has a check for each. */
+    /** A possible harmful side effect of an action. The gate has a check for each risk. */
     public enum Risk implements LabelledEnum {
-        /** Swarm may start them elsewhere, without their data. */
+        /** The action stops tasks, which Swarm may restart on another node without their data. */
         STOPS_TASKS,
-        /** The service that is its subject gets new tasks, on any host. */
+        /** The action creates new tasks for a service, which Swarm may place on any node. */
         STARTS_TASKS,
-        /** This manager is away for a while. */
+        /** The action temporarily takes this manager's vote out of the Raft quorum. */
         COSTS_A_VOTE,
-        /** The quorum changes. */
+        /** The action changes the set of managers, and with it the size of the quorum. */
         CHANGES_MANAGERS
     }
 
     /**
-     * How often one host may do it to one subject.
+     * The rate limit of an action, which applies per host and per {@linkplain Call#subject subject}.
      *
-     * @param backoff the pause after a failure; it doubles with each further one
+     * @param perHour the maximum number of executions within an hour
+     * @param backoff the delay after a failure, which doubles with each consecutive failure
      */
     public record Limit(int perHour, Duration backoff) {
         static Limit perHour(int times) {
@@ -113,7 +122,7 @@ public enum Action implements LabelledEnum {
         }
     }
 
-    private static final Map<Class<?>, Action> BY_CALL =
+    private static final Map<Class<?>, Action> BY_OPERATION_TYPE =
             Stream.of(values()).collect(Collectors.toMap(Action::callType, action -> action));
 
     private final Class<? extends Call> callType;
@@ -134,8 +143,8 @@ public enum Action implements LabelledEnum {
         this.risks = List.of(risks);
     }
 
-    static Action of(Call call) {
-        return Objects.requireNonNull(BY_CALL.get(call.getClass()));
+    static Action of(Call operation) {
+        return Objects.requireNonNull(BY_OPERATION_TYPE.get(operation.getClass()));
     }
 
     public Class<? extends Call> callType() {

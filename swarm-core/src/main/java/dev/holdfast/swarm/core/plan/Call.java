@@ -13,17 +13,22 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * An {@link Action} with its arguments. It is in the journal before it is made, so it also carries what the later steps of its procedure
- * must know after a crash. It never holds a secret.
+ * An {@link Action} with its arguments, as proposed by a rule and run by the executor.
+ *
+ * <p>An operation is written to the journal before it runs. It therefore also carries whatever the later steps
+ * of its procedure need after a crash, and it must never contain a secret.
  */
 public sealed interface Call {
 
-    /** {@return the id or name of what it changes; empty for this node} Limits count for each subject. */
+    /**
+     * Returns the id or name of the object that the operation changes. Rate limits are counted per subject;
+     * operations without a specific target share the empty string.
+     */
     default String subject() {
         return "";
     }
 
-    /** {@return the ids of the tasks that it stops} */
+    /** Returns the ids of the tasks that the operation stops. */
     default Set<String> tasks() {
         return Set.of();
     }
@@ -32,20 +37,23 @@ public sealed interface Call {
         return Action.of(this);
     }
 
-    /** {@return whether both do the same to the same subject} */
+    /** Returns whether both operations apply the same action to the same subject. */
     default boolean sameAs(Call other) {
         return getClass() == other.getClass() && subject().equals(other.subject());
     }
 
     /**
-     * Makes this node the only manager of its cluster.
+     * Runs {@code docker swarm init --force-new-cluster}, which makes this node the only manager of its cluster.
      *
-     * @param epoch the epoch that the copy on {@code nodeId} has after the force
-     * @param daemonRunId of the daemon that is forced; empty if it is not known
+     * @param request the arguments of the Docker API call
+     * @param nodeId this node's id
+     * @param epoch the number of forces in the history of this node's Raft state, including this force
+     * @param daemonRunId identifies the current run of the Docker daemon, if known, so that a restart can be
+     *     detected
      * @param lostNodes the ids of the nodes that show no sign of life
-     * @param tasks the ids of the tasks that it stops here
-     * @param pins the pins that must follow it
-     * @param hasUnnamedVolumes whether some of those tasks have unnamed volumes, which are kept first
+     * @param tasks the ids of the local tasks that the force stops
+     * @param pins the pins to apply immediately after the force
+     * @param hasUnnamedVolumes whether any of the stopped tasks has anonymous volumes, which are preserved first
      */
     record Force(
             ForceRequest request,
@@ -58,36 +66,36 @@ public sealed interface Call {
             boolean hasUnnamedVolumes)
             implements Call {}
 
-    // ---- after a force
+    // Recovery after a force.
 
     /** Drains these nodes, in this order. */
     record Drain(List<String> nodeIds, Set<String> tasks) implements Call {}
 
-    /** Makes raft write a snapshot. */
+    /** Makes Raft write a snapshot. */
     record Snapshot() implements Call {}
 
     /**
      * Restarts Docker.
      *
-     * @param containers the standalone containers that it may stop or start, as they were before
+     * @param containers the standalone containers that the restart may stop or start, in their previous state
      */
     record RestartEngine(Set<String> tasks, List<StandaloneContainer> containers) implements Call {}
 
-    /** Ends Holdfast's drain of a node. */
+    /** Reactivates a node that Holdfast has drained. The subject is the node id. */
     record Activate(String subject) implements Call {}
 
-    /** Stops a container outside of services. */
+    /** Stops a standalone container. The subject is the container id. */
     record StopContainer(String subject) implements Call {}
 
-    /** Starts a container outside of services. */
+    /** Starts a standalone container. The subject is the container id. */
     record StartContainer(String subject) implements Call {}
 
-    /** Replaces the tasks of a service. */
+    /** Replaces the tasks of a service. The subject is the service id. */
     record StartService(String subject) implements Call {}
 
-    // ---- the kernel
+    // Repairs in the kernel.
 
-    /** Deletes a link. */
+    /** Deletes the network link with the given interface index. The subject is the link's name. */
     record RemoveLink(String subject, int index) implements Call {}
 
     /** Resets the stalled connections to a manager. */
@@ -98,22 +106,24 @@ public sealed interface Call {
         }
     }
 
-    // ---- this node
+    // Rejoining this node.
 
     /**
-     * Leaves the Swarm, in order to join it again.
+     * Leaves the Swarm in order to join it again.
      *
-     * @param epoch of the copy that it leaves for
+     * @param former this node's identity before it leaves
+     * @param setup the settings to restore after the join
+     * @param epoch the epoch (count of forces) of the cluster that this node is going to join
      */
     record Leave(OwnNode former, NodeSetup setup, long epoch) implements Call {}
 
-    /** Joins again, through the first of these agents that admits it. */
+    /** Joins the Swarm again, through the first of the given agents that admits this host. */
     record Join(OwnNode former, NodeAddresses addresses, InetAddress advertise, List<String> agents) implements Call {}
 
-    /** Leaves a Swarm that the engine has failed to join. */
+    /** Leaves a Swarm that Docker has failed to join. */
     record AbortJoin() implements Call {}
 
-    /** Gives this node the labels and the availability of its former entry. */
+    /** Copies the labels and availability of this host's former node to its new node, the subject. */
     record Label(String subject, String formerId) implements Call {}
 
     /** Connects a container to its network again. */
@@ -124,33 +134,38 @@ public sealed interface Call {
         }
     }
 
-    /** Changes nothing. After this line in the journal, a node that somebody takes out of the Swarm stays out. */
+    /** Marks the rejoin as complete in the journal, so that the agent does not undo a later manual leave. */
     record EndRejoin() implements Call {}
 
-    // ---- other nodes, by id
+    // Changes to other nodes. The subject is the node id.
 
-    /** Makes a worker of a manager. */
+    /** Demotes a manager to a worker. */
     record Demote(String subject) implements Call {}
 
-    /** Removes the entry of a node. */
+    /** Removes a node from the Swarm's node list. */
     record Remove(String subject) implements Call {}
 
-    // ---- data
+    // Data safety.
 
-    /** A service, and the name of the host that has its data. */
+    /**
+     * A pin: a placement constraint that keeps a service on the host with its data.
+     *
+     * @param service the service's name
+     * @param host the host's name
+     */
     record Tie(String serviceId, String service, String host) {
 
-        /** {@return them, for people} */
-        public static String text(List<Tie> ties) {
+        /** Formats the pins for display, for example "db on host1, cache on host2". */
+        public static String text(List<Tie> pins) {
             return Excerpt.join(
                     ", ",
-                    ties.stream().map(tie -> tie.service + " on " + tie.host).toList());
+                    pins.stream().map(pin -> pin.service + " on " + pin.host).toList());
         }
     }
 
-    /** Keeps services on their hosts, the most urgent first. */
+    /** Adds pins to services. The most urgent pin is listed first. */
     record Pin(List<Tie> ties) implements Call {}
 
-    /** Lets them go again. */
+    /** Removes pins from services. */
     record Unpin(List<Tie> ties) implements Call {}
 }

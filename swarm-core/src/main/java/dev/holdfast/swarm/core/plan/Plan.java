@@ -4,28 +4,31 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
 import java.util.stream.Stream;
 
-/** What to do now, always with a named reason. Never final: the next round decides again. */
+/**
+ * The decision of a rule or of the gate: act, wait, refuse, or do nothing. Every plan has a {@link Reason},
+ * which appears in the status, the log and the metrics. A plan is never final, because each reconciliation round
+ * decides again.
+ */
 public sealed interface Plan {
 
-    /** {@return the plan where nothing is wrong} */
+    /** Returns the plan of a rule that finds nothing wrong. */
     static Plan allWell() {
         return new Nothing(Reason.AS_IT_SHOULD_BE, "");
     }
 
-    /** {@return the plan of code that has thrown} */
-    static Plan failed(RuntimeException bug) {
+    /** Returns the refusal that stands in for a rule that threw an exception. */
+    static Plan failed(RuntimeException error) {
         return new Refuse(
                 Reason.INTERNAL_ERROR,
-                bug + " at " + Stream.of(bug.getStackTrace()).limit(3).toList());
+                error + " at " + Stream.of(error.getStackTrace()).limit(3).toList());
     }
 
-    /** {@return the reason, as it is counted and logged} */
     Reason reason();
 
-    /** {@return the details, for people only; may be empty} */
+    /** Returns text that supplements the reason, for display only. It may be empty. */
     String detail();
 
-    /** {@return the kind of plan, e.g. {@code would-force}} */
+    /** Returns the label of the plan's kind for logs and the status, such as {@code wait} or {@code would-force}. */
     default String kind() {
         return switch (this) {
             case Nothing _ -> "nothing-to-do";
@@ -36,22 +39,21 @@ public sealed interface Plan {
         };
     }
 
-    /** {@return the reason's name} */
     default String reasonLabel() {
         return reason().label();
     }
 
-    /** {@return the whole plan as text} */
+    /** Returns the reason's text, followed by the detail in parentheses. */
     default String explanation() {
         return detail().isEmpty() ? reason().text() : reason().text() + " (" + detail() + ")";
     }
 
-    /** {@return the explanation, and the reason's name in brackets} */
+    /** Returns the explanation, followed by the reason's label in brackets. */
     default String withLabel() {
         return explanation() + " [" + reasonLabel() + "]";
     }
 
-    /** {@return whether two plans are equal apart from their details} */
+    /** Returns whether two plans are equal apart from their details. */
     default boolean sameAs(Plan other) {
         return getClass() == other.getClass() && reason() == other.reason();
     }
@@ -60,16 +62,16 @@ public sealed interface Plan {
     record Nothing(Reason reason, String detail) implements Plan {}
 
     /**
-     * Something will change by itself.
+     * It is too early to act, or the situation is expected to resolve itself.
      *
      * @param until the earliest time at which another plan is possible
      */
     record Wait(Reason reason, String detail, Moment until) implements Plan {}
 
-    /** Something is wrong, and nothing is done about it. */
+    /** Something is wrong, but acting would be unsafe or is not allowed. */
     record Refuse(Reason reason, String detail) implements Plan {}
 
-    /** From a rule: a wish. From the gate: something to do now. */
+    /** An operation to execute. A rule returns it as a proposal; once the gate returns it, it may run. */
     record Act(Call call, Reason reason, String detail) implements Plan {
 
         public Action action() {
@@ -86,7 +88,7 @@ public sealed interface Plan {
         }
     }
 
-    /** What would be done now, if this agent did not only observe. */
+    /** The action that would run now if the policy were not {@code observe}. */
     record Would(Act act) implements Plan {
 
         @Override

@@ -2,14 +2,14 @@ package dev.holdfast.swarm.core.plan;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
-/** What came of a call. */
+/** The outcome of an attempt to execute an {@link Call}, as recorded in the journal. */
 public enum Result implements LabelledEnum {
-    /** It is in the journal, and has not ended. */
+    /** The operation has been recorded and has not ended yet. */
     RUNNING,
     SUCCESS,
     FAILURE,
-    /** The last look spoke against it, so it was not made. */
+    /** The operation was not executed, typically because the final check right before it failed. */
     CANCELLED,
-    /** The agent ended meanwhile. It may have been made. */
+    /** The agent stopped during the operation, which may or may not have taken effect. */
     UNKNOWN
 }

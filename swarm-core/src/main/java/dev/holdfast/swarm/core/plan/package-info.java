@@ -1,4 +1,8 @@
-/** What to do and why: the plans and actions that status, log, journal and metrics share. */
+/**
+ * The output of the healing rules. A {@code Plan} is a decision with its reason, an {@code Operation} is a
+ * concrete change to Docker or the kernel, and {@code Action} lists the kinds of operation with their limits and
+ * risks.
+ */
 @NullMarked
 package dev.holdfast.swarm.core.plan;
 

@@ -4,21 +4,24 @@ import java.util.EnumSet;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** An enum whose constants have one spelling for display, journal, status and metrics. */
+/**
+ * An enum whose constants have a kebab-case label, used in logs, the journal, the status and metrics. Users see
+ * the labels, so renaming a constant is an incompatible change.
+ */
 public interface LabelledEnum {
 
-    /** {@return the constant's name in Java} */
+    /** Implemented by {@link Enum#name()}. */
     String name();
 
-    /** {@return the name in lower case with dashes, e.g. {@code witness-silent}} */
+    /** Returns the name in lower case with dashes, for example {@code witness-silent}. */
     default String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** {@return the constant with that label, or null if there is none} */
+    /** Returns the constant with the given label, if there is one. */
     static <E extends Enum<E> & LabelledEnum> @Nullable E parse(Class<E> type, String label) {
         return EnumSet.allOf(type).stream()
-                .filter(one -> one.label().equals(label))
+                .filter(constant -> constant.label().equals(label))
                 .findFirst()
                 .orElse(null);
     }

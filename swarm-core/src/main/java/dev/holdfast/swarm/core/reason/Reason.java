@@ -4,17 +4,22 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.config.HealMode;
 
 /**
- * Why something is done, or is not: one name, shared by status, log, journal, metrics and tests. Each also has a text
- * for users.
+ * Why the healer acts, waits or refuses to act. The {@linkplain #label label} identifies the reason in the
+ * status, the log, the journal and metrics, and the {@linkplain #text text} explains it to users.
+ *
+ * <p>The texts use the terms of the user documentation: the "engine" is the Docker daemon, a "force" is
+ * {@code docker swarm init --force-new-cluster}, a "copy" is a manager's Raft state, a "fork" is one half of a
+ * cluster that has split, and a "witness" is a third party that a host must reach to show that it is not
+ * isolated.
  */
 public enum Reason implements LabelledEnum {
 
-    // The gate: why a wish of any rule is not carried out.
+    // Reasons of the gate, which apply to the proposals of all rules.
     GRACE("it may still end by itself"),
     INTERNAL_ERROR("this is a bug in Holdfast; please report it"),
     LIMIT_REACHED("this was done too often within an hour; check this host"),
     OTHER_HOST_ACTS("another host acts on the swarm; only one does at a time"),
-    /** The gate asks such a wish for no policy, limit or turn. */
+    /** An operator ran {@code holdfast heal now}. The gate skips its policy, rate limit and turn checks. */
     ORDERED("an operator's order"),
 
     // Healing: nothing to do, or something to wait for.
@@ -54,7 +59,7 @@ public enum Reason implements LabelledEnum {
     /** The other managers still use the old address. */
     ADDRESS_CHANGED(
             "this host has lost the address by which the swarm knows it; after a force the next manager that joins would cost the quorum"),
-    /** After a force with a wrong address, or one that the engine did not finish in time. */
+    /** Follows a force with a wrong address, or a force that Docker did not finish in time. */
     ENGINE_STUCK("the engine has stopped its node and refuses everything; only a restart of the engine helps"),
     /** Raft's files are damaged, or older than what the leader has from this node. */
     COPY_DAMAGED("this node's copy of the swarm is damaged, or comes from an old backup"),
@@ -93,12 +98,12 @@ public enum Reason implements LabelledEnum {
     DATA_UNKNOWN("this agent does not know what ran where, so after a force a service could start without its data"),
     /** The state directory cannot be written: a force would leave no trace and could not be counted. */
     STATE_NOT_SAVED("the state directory cannot be read or written"),
-    /** {@link HealMode#OBSERVE}, when an order overrides it. */
+    /** The policy is {@link HealMode#OBSERVE}. Listed among the precautions that an operator overrides. */
     POLICY_OBSERVE("the policy is observe, which never acts"),
-    /** A new policy or configuration has ended an order. */
+    /** A reload of the configuration has cancelled an operator's request to heal. */
     ORDER_WITHDRAWN("the configuration or the policy has changed since the order"),
 
-    // The services: why something is done for them, or is not.
+    // Recovery of services and networks after a force.
 
     RECOVERING("after a force, Docker must restart before its networks work again"),
     OVERLAY_SPLIT("a force has cut a node off from the overlay networks, until its Docker restarts"),
@@ -109,18 +114,18 @@ public enum Reason implements LabelledEnum {
 
     CANNOT_RESTART("Docker needs a restart after the force, and Holdfast can't do it; run systemctl restart docker"),
 
-    // The managers: why something is done, waited for, or not needed.
+    // Rejoining: why a manager rejoins, waits, or needs no repair.
 
     AS_IT_SHOULD_BE("as it should be"),
     NEVER_A_MANAGER("this node was no manager"),
     ON_PURPOSE("somebody demoted this node or took it out of the swarm on purpose"),
-    /** The engine does not answer, or the node is still starting. */
+    /** Docker does not respond, or the node is still starting. */
     ENGINE_NOT_READY("the engine is not ready yet"),
     LEADER_REACHES_IT("the leader reaches this manager, so nothing is to be repaired"),
 
     LIMBO("the leader lists this node as a manager, but raft does not have it"),
     EVICTED("the cluster was forced elsewhere, and its list lacks this node, which nobody demoted"),
-    /** Its raft does not start. */
+    /** The node's Raft instance does not start. */
     ERROR("the node reports an error, and the leader does not reach it"),
     STALE_FORK("the cluster was forced elsewhere, and this copy of it is the older one"),
     SECOND_FORK("two hosts have healed in turn, and this copy yields to the other one if they do not differ"),
@@ -132,7 +137,7 @@ public enum Reason implements LabelledEnum {
     /** The node got a certificate, but did not complete the join. */
     NEVER_CAME("a node started to join but never finished"),
 
-    // The managers: why something is wrong and nothing is done about it.
+    // Rejoining: why a manager that has dropped out is not repaired.
 
     REJOIN_OFF("swarm.heal.rejoin is off"),
     NO_SURVIVOR("no other agent sees a leader of this cluster"),
@@ -156,7 +161,7 @@ public enum Reason implements LabelledEnum {
     NO_LEADER("without a leader nothing can be changed"),
     WOULD_LOSE_QUORUM("the remaining managers would have no quorum"),
 
-    // Data.
+    // Data safety. A pin is a placement constraint that keeps a service on the node with its data.
 
     KEEP_WITH_DATA("Swarm could start these services without their data; a pin costs their docker service rollback"),
     OLD_TASKS_RUN("old tasks may still write on that node, and new ones would share their volumes"),
@@ -170,7 +175,7 @@ public enum Reason implements LabelledEnum {
         this.text = text;
     }
 
-    /** {@return the reason as text} */
+    /** Returns the explanation for users. */
     public String text() {
         return text;
     }

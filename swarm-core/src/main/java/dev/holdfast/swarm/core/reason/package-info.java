@@ -1,4 +1,7 @@
-/** The named reasons that status, log, journal, metrics and tests share. */
+/**
+ * The reasons for healing decisions. Each reason has one stable label, so that a decision can be traced across
+ * the status, the log, the journal and the metrics.
+ */
 @NullMarked
 package dev.holdfast.swarm.core.reason;
 

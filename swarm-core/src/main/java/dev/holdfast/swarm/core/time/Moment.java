@@ -4,21 +4,23 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * A point in time on this host. Decisions use the monotonic clock. The wall clock is for people, and for what outlives the process.
+ * A point in time on this host, on both the monotonic clock and the wall clock. Comparisons use the monotonic
+ * clock.
  *
- * @param nanos as {@link System#nanoTime()}, so it may overflow
+ * @param nanos the value of {@link System#nanoTime()}, which may overflow
+ * @param wall the wall-clock time, for display and for state that outlives the process
  */
 public record Moment(long nanos, Instant wall) implements Comparable<Moment> {
 
-    public Moment plus(Duration time) {
-        return new Moment(nanos + time.toNanos(), wall.plus(time));
+    public Moment plus(Duration duration) {
+        return new Moment(nanos + duration.toNanos(), wall.plus(duration));
     }
 
-    public Moment minus(Duration time) {
-        return new Moment(nanos - time.toNanos(), wall.minus(time));
+    public Moment minus(Duration duration) {
+        return new Moment(nanos - duration.toNanos(), wall.minus(duration));
     }
 
-    /** {@return the time from an earlier moment to this one} */
+    /** Returns the time elapsed between {@code earlier} and this timestamp. */
     public Duration since(Moment earlier) {
         return Duration.ofNanos(nanos - earlier.nanos);
     }
@@ -27,22 +29,22 @@ public record Moment(long nanos, Instant wall) implements Comparable<Moment> {
         return compareTo(other) < 0;
     }
 
-    /** {@return whether less than that time has passed until {@code now}} */
-    public boolean isWithin(Duration time, Moment now) {
-        return now.nanos - nanos < time.toNanos();
+    /** Returns whether this timestamp is less than {@code duration} before {@code now}. */
+    public boolean isWithin(Duration duration, Moment now) {
+        return now.nanos - nanos < duration.toNanos();
     }
 
-    /** {@return the same on both clocks} The monotonic one stops while the host is suspended. */
+    /** Like {@link #isWithin}, but checks both clocks, because the monotonic clock stops during a suspend. */
     public boolean isFresh(Duration maxAge, Moment now) {
         return isWithin(maxAge, now) && now.wall.toEpochMilli() - wall.toEpochMilli() < maxAge.toMillis();
     }
 
-    public static Moment later(Moment one, Moment other) {
-        return one.isBefore(other) ? other : one;
+    public static Moment later(Moment first, Moment second) {
+        return first.isBefore(second) ? second : first;
     }
 
-    public static Moment earlier(Moment one, Moment other) {
-        return one.isBefore(other) ? one : other;
+    public static Moment earlier(Moment first, Moment second) {
+        return first.isBefore(second) ? first : second;
     }
 
     @Override

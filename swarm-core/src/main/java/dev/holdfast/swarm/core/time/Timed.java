@@ -3,21 +3,21 @@ package dev.holdfast.swarm.core.time;
 import java.time.Duration;
 
 /**
- * A value, and how old it is.
+ * An observed value with the timestamps needed to judge how fresh and how stable it is.
  *
- * @param asked when it was asked for; it shows what happened before that
- * @param seen when it arrived
- * @param since since when it has been the same
+ * @param asked when the value was requested; it reflects everything that happened before this time
+ * @param seen when the value arrived
+ * @param since since when every observation has returned the same value
  */
 public record Timed<T>(T value, Moment asked, Moment seen, Moment since) {
 
-    /** {@return a value that has just been seen for the first time} */
+    /** Wraps a value that has just been observed for the first time. */
     public static <T> Timed<T> at(Moment now, T value) {
         return new Timed<>(value, now, now, now);
     }
 
-    /** {@return whether it was seen to be the same for that long} */
-    public boolean heldFor(Duration time) {
-        return !since.isWithin(time, seen);
+    /** Returns whether the value had been unchanged for at least the given duration when it last arrived. */
+    public boolean heldFor(Duration duration) {
+        return !since.isWithin(duration, seen);
     }
 }

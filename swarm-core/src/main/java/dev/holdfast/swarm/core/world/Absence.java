@@ -21,13 +21,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The managers that this quorum has lost, and what came of it. A lost manager may be alive and force. When it returns, Docker throws
- * the others out of raft and gives them its copy, without a word.
+ * Tracks the managers that this node's quorum has lost, in order to detect that one of them forced a new
+ * cluster.
  *
- * @param ledUntil this quorum had a leader until about then, and no longer
- * @param thrownOut whether this node has turned into a worker right after it had a leader
- * @param noticed when the last force was noticed; it names the changes that were kept until then
- * @param overruled null once all is deployed again or dismissed
+ * <p>A lost manager may still be running behind a network partition, and may run
+ * {@code docker swarm init --force-new-cluster} (a "force"). When it reconnects, Docker silently evicts the
+ * other managers from Raft and replaces their state with its own. Their state is then <em>superseded</em>: all
+ * changes that they made in the meantime are dropped. This record is part of the {@link Memory}.
+ *
+ * @param clusterId the cluster that the managers belong to
+ * @param lost the managers that are currently lost, in the order in which they were lost
+ * @param ledUntil an upper estimate of how long this quorum kept its leader after the loss
+ * @param thrownOut whether this node turned into a worker right after it had a leader
+ * @param noticed when the latest force was detected; identifies the set of changes that this force dropped
+ * @param overruled the force that superseded this node's state, until all dropped changes are redeployed or
+ *     dismissed
  */
 public record Absence(
         String clusterId,
@@ -38,132 +46,170 @@ public record Absence(
         @Nullable Overruled overruled) {
     static final Absence NONE = new Absence("", List.of(), Instant.EPOCH, false, Instant.EPOCH, null);
 
-    /** Time to hear the agent of a manager that is back. */
-    private static final Duration HEARD = Duration.ofSeconds(30);
-    /** Less than a force waits, so that a quorum that died soon after the loss does not count as living. */
-    private static final Duration LED_STEP = Duration.ofSeconds(20);
-    /** The last manager was measured to be out 27 s after the return. */
-    private static final Duration THROWN_OUT_WITHIN = Duration.ofSeconds(45);
-    /** Events tell of changes sooner. */
-    private static final Duration QUIET = Duration.ofMinutes(5);
+    /** How long a manager must be healthy again to count as returned. By then its agent has reported any force. */
+    private static final Duration RETURN_GRACE = Duration.ofSeconds(30);
+    /** Shorter than the wait before a force, so that a quorum that failed soon after the loss counts as dead. */
+    private static final Duration MIN_LEADER_ESTIMATE_STEP = Duration.ofSeconds(20);
+    /** In measurements, the last manager was evicted 27 s after the forced manager reconnected. */
+    private static final Duration EVICTION_WINDOW = Duration.ofSeconds(45);
 
-    /** A lost manager, and the highest epoch that was known then. */
+    private static final Duration ACTIVE_POLL_INTERVAL = Duration.ofSeconds(30);
+    /** This interval can be long, because Docker events also trigger the query. */
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofMinutes(5);
+    /** A Swarm with fewer managers cannot lose one and keep its quorum. */
+    private static final int MIN_FAULT_TOLERANT_MANAGERS = 3;
+
+    /**
+     * A lost manager.
+     *
+     * @param epoch the highest epoch (the count of forces in the cluster's history) known at the time of the loss
+     */
     public record Lost(String id, String host, Instant since, long epoch) {}
 
-    private record Force(Lost by, Instant at) {}
+    private record DetectedForce(Lost manager, Instant at) {}
 
-    /** {@return the question that keeps and compares the specs} A quorum of one or two can lose nobody. */
+    /** Requests the query that archives spec changes and finds the dropped ones, if this cluster needs it. */
     public List<Need> needs(World world) {
-        if (!world.hasLeader() || (world.managers().size() < 3 && lost.isEmpty() && noticed.equals(Instant.EPOCH))) {
+        boolean nothingToTrack = world.managers().size() < MIN_FAULT_TOLERANT_MANAGERS
+                && lost.isEmpty()
+                && noticed.equals(Instant.EPOCH);
+        if (!world.hasLeader() || nothingToTrack) {
             return List.of();
         }
-        boolean quiet =
+        boolean idle =
                 overruled == null && lost.isEmpty() && world.value(question()).isPresent();
-        return List.of(new Need(question(), quiet ? QUIET : HEARD));
+        return List.of(new Need(question(), idle ? IDLE_POLL_INTERVAL : ACTIVE_POLL_INTERVAL));
     }
 
     public Question.Dropped question() {
         return new Question.Dropped(clusterId, lost.stream().map(Lost::id).toList(), noticed, overruled != null);
     }
 
-    /** {@return what to tell the other agents} */
+    /** Returns the information about past forces that this agent reports to its peers. */
     public ForceNews news(World world) {
         return new ForceNews(
-                ownForce(world)
+                timeSinceOwnForce(world)
                         .map(age -> Math.clamp(age.toSeconds(), 0, Integer.MAX_VALUE))
                         .orElse(null),
                 overruled);
     }
 
-    private static Optional<Duration> ownForce(World world) {
+    /** Returns the time since the latest force on this node, whether the agent or an operator ran it. */
+    private static Optional<Duration> timeSinceOwnForce(World world) {
         Stream<Duration> byAgent = world.history().of(Action.FORCE).stream()
                 .filter(entry -> entry.result() != Result.FAILURE)
                 .map(entry -> world.now().since(entry.begun()));
-        Stream<Duration> byHand = Stream.ofNullable(world.memory().foreignForce())
+        Stream<Duration> byOperator = Stream.ofNullable(world.memory().foreignForce())
                 .filter(force -> world.managers().stream()
-                        .anyMatch(one -> one.id().equals(world.nodeId())
-                                && one.hostname().equals(force.host())))
+                        .anyMatch(manager -> manager.id().equals(world.nodeId())
+                                && manager.hostname().equals(force.host())))
                 .map(force -> Duration.between(force.at(), world.now().wall()));
-        return Stream.concat(byAgent, byHand).min(Comparator.naturalOrder());
+        return Stream.concat(byAgent, byOperator).min(Comparator.naturalOrder());
     }
 
-    Absence after(Observation.Answered<?> answer, SwarmSnapshot seen, World world) {
-        if (overruled != null
-                && world.role().requests().stream()
-                        .anyMatch(one -> one.value().request() instanceof PeerRequest.Dismiss)) {
-            return with(null);
+    Absence after(Observation.Answered<?> completed, SwarmSnapshot snapshot, World world) {
+        if (overruled != null && isDismissalRequested(world)) {
+            return withSuperseded(null);
         }
-        if (overruled != null && answer.question().equals(question())) {
-            Overruled before = overruled;
+        if (overruled != null && completed.question().equals(question())) {
+            Overruled previous = overruled;
             return world.value(question())
-                    .map(dropped -> compared(before, dropped))
+                    .map(dropped -> withDroppedChanges(previous, dropped))
                     .orElse(this);
         }
-        if (!(answer.question() instanceof Question.Poll)) {
+        if (!(completed.question() instanceof Question.Poll)) {
             return this;
         }
-        if (seen.state() == SwarmState.WORKER
-                && !lost.isEmpty()
-                && !world.engine().lastLeaderId().isEmpty()
-                && world.engine().leaderSeen().isWithin(THROWN_OUT_WITHIN, world.now())) {
+        if (wasJustEvicted(snapshot, world)) {
             return new Absence(clusterId, lost, ledUntil, true, noticed, overruled);
         }
-        return seen.state() == SwarmState.HAS_LEADER && seen.cluster() != null
-                ? withLeader(seen.cluster().id(), seen, world)
-                : this;
+        if (snapshot.state() == SwarmState.HAS_LEADER && snapshot.cluster() != null) {
+            return updateWithLeader(snapshot.cluster().id(), snapshot, world);
+        }
+        return this;
     }
 
-    private Absence with(@Nullable Overruled latest) {
+    private static boolean isDismissalRequested(World world) {
+        return world.role().requests().stream()
+                .anyMatch(received -> received.value().request() instanceof PeerRequest.Dismiss);
+    }
+
+    private boolean wasJustEvicted(SwarmSnapshot snapshot, World world) {
+        return snapshot.state() == SwarmState.WORKER
+                && !lost.isEmpty()
+                && !world.engine().lastLeaderId().isEmpty()
+                && world.engine().leaderSeen().isWithin(EVICTION_WINDOW, world.now());
+    }
+
+    private Absence withSuperseded(@Nullable Overruled latest) {
         return new Absence(clusterId, lost, ledUntil, thrownOut, noticed, latest);
     }
 
-    private Absence compared(Overruled before, List<DroppedChange> dropped) {
-        boolean over =
-                dropped.isEmpty() && (!before.living() || !before.dropped().isEmpty());
-        return with(over ? null : new Overruled(before.by(), before.living(), dropped.size(), dropped));
+    private Absence withDroppedChanges(Overruled previous, List<DroppedChange> dropped) {
+        // A force over a working quorum that never dropped anything stays on record until an operator dismisses it.
+        boolean resolved =
+                dropped.isEmpty() && (!previous.living() || !previous.dropped().isEmpty());
+        return withSuperseded(
+                resolved ? null : new Overruled(previous.by(), previous.living(), dropped.size(), dropped));
     }
 
-    private Absence withLeader(String cluster, SwarmSnapshot seen, World world) {
+    private Absence updateWithLeader(String cluster, SwarmSnapshot snapshot, World world) {
         Instant now = world.now().wall();
-        List<Lost> back = lost.stream()
-                .filter(one -> seen.node(one.id()).filter(SwarmNode::isHealthy).isPresent())
+        List<Lost> returned = lost.stream()
+                .filter(manager ->
+                        snapshot.node(manager.id()).filter(SwarmNode::isHealthy).isPresent())
                 .toList();
-        Force force = lost.isEmpty()
-                ? null
-                : reportedForce(back, seen, world)
-                        .or(() -> shownForce(seen, world))
-                        .orElse(null);
-        if (force != null) {
-            boolean living = thrownOut || force.at().isBefore(ledUntil) || (overruled != null && overruled.living());
-            return new Absence(
-                    cluster,
-                    List.of(),
-                    ledUntil,
-                    false,
-                    now,
-                    new Overruled(force.by().host(), living, null, List.of()));
+        if (!lost.isEmpty()) {
+            Optional<DetectedForce> force =
+                    findReportedForce(returned, snapshot, world).or(() -> inferForce(snapshot, world));
+            if (force.isPresent()) {
+                return supersededBy(force.get(), cluster, now);
+            }
         }
-        // One that was demoted meanwhile does not know that, and can still force.
-        List<Lost> still = new ArrayList<>(lost);
-        still.removeIf(one ->
-                seen.node(one.id()).filter(node -> !isBackForGood(node, world)).isEmpty());
-        seen.nodes().stream()
-                .filter(node -> node.manager() != null
-                        && !node.isHealthy()
-                        && lost.stream().noneMatch(one -> one.id().equals(node.id())))
-                .forEach(node -> still.add(new Lost(node.id(), node.name(), now, highestEpoch(world))));
-        // The steps grow, or a manager that stays away would wear the disk.
-        Instant led = still.isEmpty() || !back.isEmpty() || (still.equals(lost) && now.isBefore(ledUntil))
-                ? ledUntil
-                : now.plus(LED_STEP)
-                        .plus(Duration.between(still.getLast().since(), now).dividedBy(10));
-        return new Absence(cluster, List.copyOf(still), led, false, noticed, overruled);
+        List<Lost> stillLost = findLostManagers(snapshot, world);
+        Instant leaderUntil = returned.isEmpty() ? estimateLeaderUntil(stillLost, now) : ledUntil;
+        return new Absence(cluster, stillLost, leaderUntil, false, noticed, overruled);
     }
 
-    /** The timers do not have this poll yet. */
-    private static boolean isBackForGood(SwarmNode node, World world) {
-        NodeTimers.Seen before = world.timers().nodes().nodes().get(node.id());
-        return before != null && before.healthy() && world.timers().nodes().wasHealthyFor(node, HEARD);
+    private Absence supersededBy(DetectedForce force, String cluster, Instant now) {
+        boolean quorumWasAlive =
+                thrownOut || force.at().isBefore(ledUntil) || (overruled != null && overruled.living());
+        Overruled notice = new Overruled(force.manager().host(), quorumWasAlive, null, List.of());
+        return new Absence(cluster, List.of(), ledUntil, false, now, notice);
+    }
+
+    private List<Lost> findLostManagers(SwarmSnapshot snapshot, World world) {
+        List<Lost> result = new ArrayList<>();
+        // A manager that was demoted while lost stays on the list: it is unaware of that, and can still force.
+        for (Lost manager : lost) {
+            Optional<SwarmNode> node = snapshot.node(manager.id());
+            if (node.isPresent() && !isStablyHealthy(node.get(), world)) {
+                result.add(manager);
+            }
+        }
+        for (SwarmNode node : snapshot.nodes()) {
+            boolean alreadyLost = lost.stream().anyMatch(manager -> manager.id().equals(node.id()));
+            if (node.manager() != null && !node.isHealthy() && !alreadyLost) {
+                result.add(new Lost(node.id(), node.name(), world.now().wall(), highestEpoch(world)));
+            }
+        }
+        return List.copyOf(result);
+    }
+
+    /** Advances the estimate in growing steps, because every change of this record causes a disk write. */
+    private Instant estimateLeaderUntil(List<Lost> stillLost, Instant now) {
+        if (stillLost.isEmpty() || (stillLost.equals(lost) && now.isBefore(ledUntil))) {
+            return ledUntil;
+        }
+        Duration tenthOfOutage =
+                Duration.between(stillLost.getLast().since(), now).dividedBy(10);
+        return now.plus(MIN_LEADER_ESTIMATE_STEP).plus(tenthOfOutage);
+    }
+
+    /** Checks both the timer and the node, because the timers do not include the current poll yet. */
+    private static boolean isStablyHealthy(SwarmNode node, World world) {
+        NodeTimers.Seen previous = world.timers().nodes().nodes().get(node.id());
+        return previous != null && previous.healthy() && world.timers().nodes().wasHealthyFor(node, RETURN_GRACE);
     }
 
     private static long highestEpoch(World world) {
@@ -172,38 +218,47 @@ public record Absence(
                 .reduce(world.version().epoch(), Math::max);
     }
 
-    /** {@return the cluster's last force, if one of these made it while it was lost} The epoch tells an agent that started after it. */
-    private static Optional<Force> reportedForce(List<Lost> back, SwarmSnapshot seen, World world) {
-        AgentReport last = null;
-        long seconds = ownForce(world).map(Duration::toSeconds).orElse(Long.MAX_VALUE);
+    /**
+     * Returns the latest force that a peer reports, if one of the returned managers ran it while it was lost. The
+     * epoch reveals such a force even if this agent started, and so noticed the loss, only afterwards.
+     */
+    private static Optional<DetectedForce> findReportedForce(List<Lost> returned, SwarmSnapshot snapshot, World world) {
+        AgentReport lastForcer = null;
+        long secondsAgo = timeSinceOwnForce(world).map(Duration::toSeconds).orElse(Long.MAX_VALUE);
         for (AgentReport report : world.agents(Hosts.PRESENT)) {
-            Integer theirs = report.forces().secondsAgo();
-            if (theirs != null && theirs < seconds) {
-                last = report;
-                seconds = theirs;
+            Integer reportedSeconds = report.forces().secondsAgo();
+            if (reportedSeconds != null && reportedSeconds < secondsAgo) {
+                lastForcer = report;
+                secondsAgo = reportedSeconds;
             }
         }
-        for (Lost one : back) {
-            // Only under the same leader is this the forced copy.
-            if (last != null && one.id().equals(last.nodeId()) && leads(last.leaderId(), seen)) {
-                Instant at = world.now().wall().minusSeconds(seconds);
-                return at.isAfter(one.since()) || last.lineage().epoch() > one.epoch()
-                        ? Optional.of(new Force(one, at))
-                        : Optional.empty();
+        for (Lost manager : returned) {
+            // This node has the forced state only if it follows the same leader as the manager that forced.
+            if (lastForcer != null
+                    && manager.id().equals(lastForcer.nodeId())
+                    && isLeader(lastForcer.leaderId(), snapshot)) {
+                Instant at = world.now().wall().minusSeconds(secondsAgo);
+                boolean forcedWhileLost =
+                        at.isAfter(manager.since()) || lastForcer.lineage().epoch() > manager.epoch();
+                return forcedWhileLost ? Optional.of(new DetectedForce(manager, at)) : Optional.empty();
             }
         }
         return Optional.empty();
     }
 
-    /** A force also shows without a report: this node was thrown out of raft, and now a lost manager leads, or the epoch is higher. */
-    private Optional<Force> shownForce(SwarmSnapshot seen, World world) {
+    /**
+     * Detects a force without a peer's report: this node was evicted from Raft, and now a lost manager is the leader
+     * or the epoch has increased.
+     */
+    private Optional<DetectedForce> inferForce(SwarmSnapshot snapshot, World world) {
         return lost.stream()
-                .filter(one -> thrownOut && (leads(one.id(), seen) || highestEpoch(world) > one.epoch()))
-                .max(Comparator.comparing(one -> leads(one.id(), seen)))
-                .map(one -> new Force(one, one.since()));
+                .filter(manager ->
+                        thrownOut && (isLeader(manager.id(), snapshot) || highestEpoch(world) > manager.epoch()))
+                .max(Comparator.comparing(manager -> isLeader(manager.id(), snapshot)))
+                .map(manager -> new DetectedForce(manager, manager.since()));
     }
 
-    private static boolean leads(String nodeId, SwarmSnapshot seen) {
-        return seen.leader().map(Manager::id).equals(Optional.of(nodeId));
+    private static boolean isLeader(String nodeId, SwarmSnapshot snapshot) {
+        return snapshot.leader().map(Manager::id).equals(Optional.of(nodeId));
     }
 }

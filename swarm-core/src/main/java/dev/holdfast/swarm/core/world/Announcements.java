@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -12,63 +13,73 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * In which gossip each of this engine's load balancers was announced.
+ * Tracks which of this node's overlay load balancers are no longer known to the other nodes.
  *
- * <p>The engine announces one only when it creates it, and a force restarts the gossip. From then on tasks on other
- * nodes can't answer it, and those connections hang. Only a restart of the engine creates the ingress load balancer
- * again (moby 20.10 to 29.7, {@code addDriverInfoToCluster}).
+ * <p>Docker announces a load balancer over gossip only when it creates the load balancer, and
+ * {@code docker swarm init --force-new-cluster} (a "force") restarts gossip under a new node name. Tasks on
+ * other nodes then cannot reply to the load balancer, so connections through it hang. Only a restart of Docker
+ * recreates the ingress load balancer (moby 20.10 to 29.7, {@code addDriverInfoToCluster}).
  *
- * @param gossipNames the engine's gossip name when each was first seen, by endpoint id
- * @param stale the endpoint ids of those that have outlived their gossip
+ * @param gossipNames by endpoint id, this node's gossip name at the time when the load balancer was first
+ *     observed
+ * @param stale the endpoint ids of the load balancers that were announced before gossip restarted
  */
 public record Announcements(Map<String, String> gossipNames, Set<String> stale) {
 
     static final Announcements NONE = new Announcements(Map.of(), Set.of());
 
-    /** {@return the stale load balancers that a service uses} */
+    private static final Duration MAX_FORCE_AGE = Duration.ofHours(1);
+    /** Returns the stale load balancers that at least one service uses. */
     public List<LoadBalancer> staleIn(Overlay overlay) {
         return overlay.balancers().stream()
-                .filter(each ->
-                        stale.contains(each.endpointId()) && !each.serviceIds().isEmpty())
+                .filter(balancer -> stale.contains(balancer.endpointId())
+                        && !balancer.serviceIds().isEmpty())
                 .toList();
     }
 
-    Announcements after(Observation seen, World world) {
-        Overlay overlay = seen.answerTo(new Question.Networks())
-                .flatMap(answer -> world.value(answer.question()))
+    Announcements after(Observation observation, World world) {
+        Overlay overlay = observation
+                .answerTo(new Question.Networks())
+                .flatMap(completed -> world.value(completed.question()))
                 .orElse(null);
         if (overlay == null) {
             return this;
         }
         Map<String, String> names = new HashMap<>();
-        Set<String> outlived = new HashSet<>();
-        for (LoadBalancer each : overlay.balancers()) {
-            String id = each.endpointId();
-            String known = gossipNames.get(id);
-            boolean renamed = known != null
-                    && !each.gossipNames().isEmpty()
-                    && !each.gossipNames().contains(known);
-            if (renamed || stale.contains(id) || isOlderThanOwnForce(each, world)) {
-                outlived.add(id);
-            } else if (known != null) {
-                names.put(id, known);
-            } else if (each.gossipNames().size() == 1) {
-                names.put(id, each.gossipNames().iterator().next());
+        Set<String> staleIds = new HashSet<>();
+        for (LoadBalancer balancer : overlay.balancers()) {
+            String id = balancer.endpointId();
+            String knownName = gossipNames.get(id);
+            boolean gossipRestarted = knownName != null
+                    && !balancer.gossipNames().isEmpty()
+                    && !balancer.gossipNames().contains(knownName);
+            if (gossipRestarted || stale.contains(id) || isOlderThanOwnForce(balancer, world)) {
+                staleIds.add(id);
+            } else if (knownName != null) {
+                names.put(id, knownName);
+            } else if (balancer.gossipNames().size() == 1) {
+                names.put(id, balancer.gossipNames().iterator().next());
             }
         }
-        return new Announcements(names, outlived);
+        return new Announcements(names, staleIds);
     }
 
-    /** After a call that failed, this node may have won an ordinary election. Then it does not lead alone. */
+    /** Returns whether this agent forced after the load balancer was created, and has not restarted Docker since. */
     private boolean isOlderThanOwnForce(LoadBalancer balancer, World world) {
         History.Entry force = world.history().last(Action.FORCE).orElse(null);
-        return force != null
-                && force.ended().isFresh(Duration.ofHours(1), world.now())
-                // After a boot without a clock, a new one looks old.
-                && !world.now().wall().isBefore(force.begun().wall())
-                && balancer.created().isBefore(force.begun().wall())
-                && world.history().after(force).last(Action.RESTART_ENGINE).isEmpty()
-                && (world.engine().leadsAlone()
-                        || (force.result() == Result.SUCCESS && !gossipNames.containsKey(balancer.endpointId())));
+        if (force == null || !force.ended().isFresh(MAX_FORCE_AGE, world.now())) {
+            return false;
+        }
+        Instant forcedAt = force.begun().wall();
+        // After a boot without a real-time clock, a new load balancer has an old creation time.
+        boolean clockWasSetBack = world.now().wall().isBefore(forcedAt);
+        boolean dockerRestarted =
+                world.history().after(force).last(Action.RESTART_ENGINE).isPresent();
+        if (clockWasSetBack || dockerRestarted || !balancer.created().isBefore(forcedAt)) {
+            return false;
+        }
+        // Leadership alone is no proof: after a failed force, this node may have won an ordinary election.
+        return world.engine().leadsAlone()
+                || (force.result() == Result.SUCCESS && !gossipNames.containsKey(balancer.endpointId()));
     }
 }

@@ -8,57 +8,63 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The latest answer to each question that is still needed.
+ * The {@link World}'s cache of the latest result of each {@link Question}. A result is evicted as soon as a
+ * reconciliation round no longer requests its query.
  *
- * @param changes when the engine last reported each kind of change
+ * @param all the results, with their timestamps
+ * @param changes when Docker last sent an event of each type
  */
 public record Answers(Map<Question.Key, Timed<?>> all, Map<Question.Change, Moment> changes) {
 
     static final Answers NONE = new Answers(Map.of(), Map.of());
 
-    /** {@return the answer; empty until the first one arrives} */
+    /** Returns the latest result of the query, or empty if none has arrived yet. */
     @SuppressWarnings("unchecked")
-    public <T> Optional<Timed<T>> to(Question<T> question) {
-        return Optional.ofNullable((Timed<T>) all.get(question.key()));
+    public <T> Optional<Timed<T>> to(Question<T> query) {
+        return Optional.ofNullable((Timed<T>) all.get(query.key()));
     }
 
-    /** {@return whether an event since that moment may have changed the answer} */
-    public boolean hasChangedSince(Question<?> question, Moment then) {
-        for (var change : changes.entrySet()) {
-            if (question.dependsOn(change.getKey()) && then.isBefore(change.getValue())) {
+    /** Returns whether Docker has sent an event after {@code time} that may have changed the query's result. */
+    public boolean hasChangedSince(Question<?> query, Moment time) {
+        for (var event : changes.entrySet()) {
+            if (query.dependsOn(event.getKey()) && time.isBefore(event.getValue())) {
                 return true;
             }
         }
         return false;
     }
 
-    Answers after(Observation seen) {
-        return switch (seen) {
-            case Observation.Answered<?> answer -> with(answer);
-            case Observation.Changed(Question.Change change, Moment at) -> {
-                Map<Question.Change, Moment> next = new HashMap<>(changes);
-                next.put(change, at);
-                yield new Answers(all, Collections.unmodifiableMap(next));
+    Answers after(Observation observation) {
+        return switch (observation) {
+            case Observation.Answered<?> completed -> withResult(completed);
+            case Observation.Changed(Question.Change type, Moment at) -> {
+                Map<Question.Change, Moment> updated = new HashMap<>(changes);
+                updated.put(type, at);
+                yield new Answers(all, Collections.unmodifiableMap(updated));
             }
-            case Observation.Planned planned
-            when !planned.needed().containsAll(all.keySet()) -> {
-                Map<Question.Key, Timed<?>> next = new HashMap<>(all);
-                next.keySet().retainAll(planned.needed());
-                yield new Answers(Collections.unmodifiableMap(next), changes);
+            case Observation.Planned round
+            when !round.needed().containsAll(all.keySet()) -> {
+                Map<Question.Key, Timed<?>> updated = new HashMap<>(all);
+                updated.keySet().retainAll(round.needed());
+                yield new Answers(Collections.unmodifiableMap(updated), changes);
             }
             default -> this;
         };
     }
 
-    private Answers with(Observation.Answered<?> answer) {
-        Timed<?> before = all.get(answer.question().key());
-        if (before != null && answer.asked().isBefore(before.asked())) {
+    /** Stores the result, unless the cache already has the result of a later request. */
+    private Answers withResult(Observation.Answered<?> completed) {
+        Timed<?> previous = all.get(completed.question().key());
+        if (previous != null && completed.asked().isBefore(previous.asked())) {
             return this;
         }
-        Moment since = before != null && before.value().equals(answer.value()) ? before.since() : answer.seen();
-        Map<Question.Key, Timed<?>> next = HashMap.newHashMap(all.size() + 1);
-        all.forEach(next::put);
-        next.put(answer.question().key(), new Timed<>(answer.value(), answer.asked(), answer.seen(), since));
-        return new Answers(Collections.unmodifiableMap(next), changes);
+        Moment unchangedSince =
+                previous != null && previous.value().equals(completed.value()) ? previous.since() : completed.seen();
+        Map<Question.Key, Timed<?>> updated = HashMap.newHashMap(all.size() + 1);
+        all.forEach(updated::put);
+        updated.put(
+                completed.question().key(),
+                new Timed<>(completed.value(), completed.asked(), completed.seen(), unchangedSince));
+        return new Answers(Collections.unmodifiableMap(updated), changes);
     }
 }

@@ -10,10 +10,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Since when the Swarm has not changed. A change takes a while to reach all engines.
+ * Records since when the Swarm's nodes and services have been unchanged. A change takes a while to reach every
+ * Docker daemon, so service checks wait until the Swarm has been stable for some time.
  *
- * @param nodes the ids of the ready nodes; none without a leader
- * @param specs the services and their sizes. An update of tasks is a change too, but a pin is not
+ * @param nodes the ids of the ready nodes; empty while there is no leader
+ * @param specs the id and replica count of each service. A rolling update also restarts this timer; a placement
+ *     constraint added by Holdfast does not
  * @param serving the ids of the services that have a running task
  */
 public record Calm(Timed<Set<String>> nodes, Timed<Set<String>> specs, Timed<Set<String>> serving) {
@@ -22,31 +24,34 @@ public record Calm(Timed<Set<String>> nodes, Timed<Set<String>> specs, Timed<Set
         return new Calm(Timed.at(now, Set.of()), Timed.at(now, Set.of()), Timed.at(now, Set.of()));
     }
 
-    Calm after(Observation seen, World world) {
+    Calm after(Observation observation, World world) {
         Moment now = world.now();
-        if (seen.answerTo(new Question.Poll()).isPresent()) {
+        if (observation.answerTo(new Question.Poll()).isPresent()) {
             Set<String> ready =
                     world.engine().withLeader().map(SwarmSnapshot::readyNodes).orElse(Set.of());
-            return new Calm(next(nodes, ready, now), specs, serving);
+            return new Calm(advance(nodes, ready, now), specs, serving);
         }
-        Workload all = seen.answerTo(new Question.Services())
-                .flatMap(answer -> world.value(answer.question()))
+        Workload workload = observation
+                .answerTo(new Question.Services())
+                .flatMap(completed -> world.value(completed.question()))
                 .orElse(null);
-        if (all == null) {
+        if (workload == null) {
             return this;
         }
-        Set<String> sizes = all.services().stream()
+        Set<String> counts = workload.services().stream()
                 .map(service -> service.id() + " " + service.replicas())
                 .collect(Collectors.toSet());
-        Set<String> running = all.tasks().stream()
+        Set<String> running = workload.tasks().stream()
                 .filter(SwarmTask::isRunning)
                 .map(SwarmTask::serviceId)
                 .collect(Collectors.toSet());
-        boolean updating = all.services().stream().anyMatch(SwarmService::changing);
-        return new Calm(nodes, updating ? Timed.at(now, sizes) : next(specs, sizes, now), next(serving, running, now));
+        boolean updating = workload.services().stream().anyMatch(SwarmService::changing);
+        return new Calm(
+                nodes, updating ? Timed.at(now, counts) : advance(specs, counts, now), advance(serving, running, now));
     }
 
-    private static <T> Timed<T> next(Timed<T> before, T value, Moment now) {
-        return new Timed<>(value, now, now, before.value().equals(value) ? before.since() : now);
+    /** Returns the new value, keeping the previous "unchanged since" time if the value is the same. */
+    private static <T> Timed<T> advance(Timed<T> previous, T value, Moment now) {
+        return new Timed<>(value, now, now, previous.value().equals(value) ? previous.since() : now);
     }
 }

@@ -8,92 +8,105 @@ import dev.holdfast.swarm.core.time.Timed;
 import java.time.Duration;
 
 /**
- * This node's copy of the cluster.
+ * Identifies the Raft state on this node's disk and records how recent it is. Agents compare their state
+ * versions so that only the manager with the newest state forces a new cluster.
  *
- * <p>The epoch advances in two cases only. Either this node leads after a force here. Or it is a raft member under a
- * leader whose agent, reached at the leader's address, reported that epoch before the poll. An epoch that is too low
- * only blocks a later force; one that is too high would let two sides force.
+ * <p>The version's <em>epoch</em> counts the forces in the history of the state. It advances in two cases only:
+ * this node is the leader after a force here, or this node is a Raft member whose leader's agent reported that
+ * epoch before the poll. This is deliberately conservative: an epoch that is too low only blocks a later force,
+ * whereas one that is too high could let both sides of a partition force.
  *
- * @param nodeId the node that has it, or had it last; empty if there is none
- * @param clusterId empty if not known
- * @param logEnd where raft's log ended when this node last had a leader; 0 if not known
+ * @param nodeId the node that has the state, or had it last
+ * @param clusterId the cluster that the state belongs to
+ * @param version the epoch and the Raft index
+ * @param logEnd the last index in the Raft log on disk when this node last had a leader; 0 until the log is
+ *     first read
  */
 public record Copy(String nodeId, String clusterId, StateVersion version, long logEnd) {
     static final Copy NONE = new Copy("", "", StateVersion.NONE, 0);
 
-    /** An engine that stops also says for some seconds that it is in no Swarm. */
-    private static final Duration LEFT_AFTER = Duration.ofMinutes(1);
+    /** How long Docker must report "inactive" to be believed. A stopping daemon also reports that briefly. */
+    private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
 
     private static final int MAX_ENTRIES_IN_FLIGHT = 20;
 
-    /** {@return how many entries this agent has seen that a log with that end lacks} It is from a backup then. */
+    /**
+     * Returns how many entries that this agent has already observed are missing from a Raft log that ends at
+     * {@code lastIndex}. A positive result means that the log was restored from a backup.
+     */
     public long missingIn(long lastIndex) {
-        // The version covers only changes of nodes, not of services or secrets.
-        long lacking = (logEnd > 0 ? logEnd : version.index()) - lastIndex;
-        return lastIndex > 0 && lacking > MAX_ENTRIES_IN_FLIGHT ? lacking : 0;
+        // The log index is preferred, because the version's index advances only when a node changes.
+        long missing = (logEnd > 0 ? logEnd : version.index()) - lastIndex;
+        return lastIndex > 0 && missing > MAX_ENTRIES_IN_FLIGHT ? missing : 0;
     }
 
-    Copy after(Observation.Answered<?> answer, Timed<Engine.Reading> poll, World world) {
-        SwarmSnapshot seen = poll.value().snapshot();
-        if (!(answer.question() instanceof Question.Poll)) {
+    Copy after(Observation.Answered<?> completed, Timed<Engine.Reading> poll, World world) {
+        SwarmSnapshot snapshot = poll.value().snapshot();
+        if (!(completed.question() instanceof Question.Poll)) {
             return this;
         }
-        return switch (seen.state()) {
-            // The raft data of such a node is gone, or will be.
-            case WORKER -> new Copy(seen.nodeId(), clusterId, StateVersion.NONE, 0);
-            case INACTIVE -> poll.heldFor(LEFT_AFTER) ? NONE : this;
-            case HAS_LEADER -> withLeader(poll, world);
-            default ->
-                seen.nodeId().isEmpty() || seen.nodeId().equals(nodeId)
-                        ? this
-                        : new Copy(seen.nodeId(), "", StateVersion.NONE, 0);
+        return switch (snapshot.state()) {
+            // Docker deletes the Raft data of a node that becomes a worker.
+            case WORKER -> new Copy(snapshot.nodeId(), clusterId, StateVersion.NONE, 0);
+            case INACTIVE -> poll.heldFor(INACTIVE_DEBOUNCE) ? NONE : this;
+            case HAS_LEADER -> updateWithLeader(poll, world);
+            default -> {
+                boolean sameNode =
+                        snapshot.nodeId().isEmpty() || snapshot.nodeId().equals(nodeId);
+                yield sameNode ? this : new Copy(snapshot.nodeId(), "", StateVersion.NONE, 0);
+            }
         };
     }
 
-    private Copy withLeader(Timed<Engine.Reading> poll, World world) {
-        SwarmSnapshot seen = poll.value().snapshot();
-        String cluster = seen.cluster() == null ? clusterId : seen.cluster().id();
-        Copy known = seen.nodeId().equals(nodeId) && (clusterId.isEmpty() || cluster.equals(clusterId)) ? this : NONE;
-        // The disk counts only if it was read between two polls with a leader.
-        long onDisk = world.answers()
+    private Copy updateWithLeader(Timed<Engine.Reading> poll, World world) {
+        SwarmSnapshot snapshot = poll.value().snapshot();
+        String cluster =
+                snapshot.cluster() == null ? clusterId : snapshot.cluster().id();
+        boolean sameIdentity = snapshot.nodeId().equals(nodeId) && (clusterId.isEmpty() || cluster.equals(clusterId));
+        Copy previous = sameIdentity ? this : NONE;
+        // The index on disk is trusted only if it was read between two polls that both showed a leader.
+        long indexOnDisk = world.answers()
                 .to(new Question.Local())
-                .filter(read -> !read.asked().isBefore(poll.since()))
-                .map(read -> read.value().lastIndex())
+                .filter(facts -> !facts.asked().isBefore(poll.since()))
+                .map(facts -> facts.value().lastIndex())
                 .orElse(0L);
         long epoch = Math.max(
-                known.version.epoch(),
-                seen.selfIsLeader() ? ownEpoch(poll, world) : leadersEpoch(poll, cluster, world.hosts()));
-        long index = epoch > known.version.epoch() ? 0 : known.version.index();
-        if (onDisk > 0 && world.engine().leadsAlone()) {
-            // It may have been restored from a backup. Managers that join it get the true, lower index.
-            index = Math.min(index, onDisk);
+                previous.version.epoch(),
+                snapshot.selfIsLeader() ? ownEpoch(poll, world) : epochOfLeader(poll, cluster, world.hosts()));
+        long index = epoch > previous.version.epoch() ? 0 : previous.version.index();
+        if (indexOnDisk > 0 && world.engine().leadsAlone()) {
+            // A sole manager may have been restored from a backup. Managers that join it get the true, lower index.
+            index = Math.min(index, indexOnDisk);
         }
         return new Copy(
-                seen.nodeId(),
+                snapshot.nodeId(),
                 cluster,
-                new StateVersion(epoch, Math.max(index, seen.index())),
-                onDisk > 0 ? onDisk : known.logEnd);
+                new StateVersion(epoch, Math.max(index, snapshot.index())),
+                indexOnDisk > 0 ? indexOnDisk : previous.logEnd);
     }
 
+    /** Returns the epoch that a force on this node has started, whether an operator or the agent ran it. */
     private long ownEpoch(Timed<Engine.Reading> poll, World world) {
-        return ForeignForces.shows(poll, world)
-                        && ForeignForces.isSound(poll.value().snapshot(), world)
-                ? Math.min(version.epoch() + 1, StateVersion.MAX_EPOCH)
-                : world.history().forcedEpoch(world.nodeId());
+        if (ForeignForces.shows(poll, world)
+                && ForeignForces.isSound(poll.value().snapshot(), world)) {
+            return Math.min(version.epoch() + 1, StateVersion.MAX_EPOCH);
+        }
+        return world.history().forcedEpoch(world.nodeId());
     }
 
-    private static long leadersEpoch(Timed<Engine.Reading> poll, String cluster, Hosts hosts) {
-        SwarmSnapshot seen = poll.value().snapshot();
-        Manager leader = seen.leader().orElse(null);
-        if (leader == null
-                || seen.self()
-                        .map(SwarmNode::manager)
-                        .filter(Manager::isReached)
-                        .isEmpty()) {
+    /** Returns the epoch that the leader's agent reported before the poll, or 0 without a trustworthy report. */
+    private static long epochOfLeader(Timed<Engine.Reading> poll, String cluster, Hosts peers) {
+        SwarmSnapshot snapshot = poll.value().snapshot();
+        Manager leader = snapshot.leader().orElse(null);
+        boolean isRaftMember = snapshot.self()
+                .map(SwarmNode::manager)
+                .filter(Manager::isReached)
+                .isPresent();
+        if (leader == null || !isRaftMember) {
             return 0;
         }
-        return hosts.of(leader)
-                .filter(host -> !poll.asked().isBefore(host.heard()))
+        return peers.of(leader)
+                .filter(peer -> !poll.asked().isBefore(peer.heard()))
                 .map(Hosts.Host::report)
                 .filter(report -> report.nodeId().equals(leader.id())
                         && report.clusterId().equals(cluster)

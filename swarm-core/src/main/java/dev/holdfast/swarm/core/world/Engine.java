@@ -9,33 +9,35 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This host's Docker engine, over time.
+ * The Swarm state of the local Docker daemon, as the regular polls have found it. Part of the {@link World}.
  *
- * @param poll the latest; null before the first. It counts as the same while every poll, without a gap, shows the same state and node
- * @param leaderSeen when a leader was last seen, or when this agent started
- * @param lastLeaderId empty if this agent has seen none
+ * @param poll the latest poll. It counts as unchanged for as long as consecutive polls, without a long gap, show
+ *     the same {@link SwarmState} and node id
+ * @param leaderSeen when a poll last showed a leader, or when this agent started if none has
+ * @param lastLeaderId the node id of the last leader that this agent observed
  */
 public record Engine(@Nullable Timed<Reading> poll, Moment leaderSeen, String lastLeaderId) {
 
     /**
-     * One poll.
+     * The result of one poll.
      *
-     * @param dataFolder empty until the engine has reported it
-     * @param liveRestore whether the engine last reported that option, with which it can't start a node
+     * @param dataFolder Docker's data root, once Docker has reported it
+     * @param liveRestore whether Docker last reported the {@code live-restore} option, which prevents a Swarm node
+     *     from starting
      */
     public record Reading(SwarmSnapshot snapshot, String dataFolder, boolean liveRestore) {}
 
-    /** {@return the latest snapshot; null before the first poll} */
+    /** Returns the latest snapshot, or empty before the first poll. */
     public @Nullable SwarmSnapshot snapshot() {
         return poll == null ? null : poll.value().snapshot();
     }
 
-    /** {@return the latest snapshot, if it shows a leader} */
+    /** Returns the latest snapshot if it shows a leader. */
     public Optional<SwarmSnapshot> withLeader() {
         return is(SwarmState.HAS_LEADER) ? Optional.ofNullable(snapshot()) : Optional.empty();
     }
 
-    /** {@return the latest state; null before the first poll} */
+    /** Returns the latest state, or empty before the first poll. */
     public @Nullable SwarmState state() {
         return poll == null ? null : poll.value().snapshot().state();
     }
@@ -44,44 +46,53 @@ public record Engine(@Nullable Timed<Reading> poll, Moment leaderSeen, String la
         return state() == state;
     }
 
-    /** {@return whether this node leads, and is the only manager} */
+    /** Returns whether this node is the leader and the only manager. */
     public boolean leadsAlone() {
         return withLeader()
-                .filter(seen -> seen.selfIsLeader() && seen.managers().size() == 1)
+                .filter(snapshot ->
+                        snapshot.selfIsLeader() && snapshot.managers().size() == 1)
                 .isPresent();
     }
 
-    /** {@return false while the engine hangs, and before the first poll} */
+    /** Returns whether the latest poll is recent. This is false before the first poll and while Docker hangs. */
     public boolean isFresh(Moment now) {
         return poll != null && poll.seen().isFresh(SwarmSnapshot.MAX_AGE, now);
     }
 
-    /** {@return whether a later poll has overtaken this one} One that shows a leader counts anyway: it must stop a force. */
-    boolean knowsBetter(Observation seen) {
-        return seen.answerTo(new Question.Poll())
-                .filter(slow -> poll != null
-                        && slow.asked().isBefore(poll.asked())
-                        && slow.value().snapshot().state() != SwarmState.HAS_LEADER)
+    /**
+     * Returns whether the observation is a slow poll that started before the latest one and should be ignored. A
+     * poll that shows a leader is never ignored, because it must prevent forcing a new cluster.
+     */
+    boolean knowsBetter(Observation observation) {
+        return observation
+                .answerTo(new Question.Poll())
+                .filter(completed -> poll != null
+                        && completed.asked().isBefore(poll.asked())
+                        && completed.value().snapshot().state() != SwarmState.HAS_LEADER)
                 .isPresent();
     }
 
-    Engine after(Observation seen) {
-        return seen.answerTo(new Question.Poll()).map(this::polled).orElse(this);
+    Engine after(Observation observation) {
+        return observation.answerTo(new Question.Poll()).map(this::withPoll).orElse(this);
     }
 
-    private Engine polled(Observation.Answered<Reading> answer) {
-        SwarmSnapshot latest = answer.value().snapshot();
-        // In a gap a leader may have come and gone. Only an engine that hangs is the same after each of its time-outs.
-        Moment since = poll != null
-                        && is(latest.state())
-                        && poll.value().snapshot().nodeId().equals(latest.nodeId())
-                        && (isFresh(answer.seen()) || is(SwarmState.DOCKER_DOWN))
-                ? poll.since()
-                : answer.seen();
-        Timed<Reading> next = new Timed<>(answer.value(), answer.asked(), answer.seen(), since);
-        return latest.state() == SwarmState.HAS_LEADER
-                ? new Engine(
-                        next, answer.seen(), latest.leader().map(Manager::id).orElse(""))
-                : new Engine(next, leaderSeen, lastLeaderId);
+    private Engine withPoll(Observation.Answered<Reading> completed) {
+        SwarmSnapshot latest = completed.value().snapshot();
+        Moment since = continuesLastPoll(latest, completed.seen()) ? poll.since() : completed.seen();
+        Timed<Reading> next = new Timed<>(completed.value(), completed.asked(), completed.seen(), since);
+        if (latest.state() == SwarmState.HAS_LEADER) {
+            return new Engine(
+                    next, completed.seen(), latest.leader().map(Manager::id).orElse(""));
+        }
+        return new Engine(next, leaderSeen, lastLeaderId);
+    }
+
+    private boolean continuesLastPoll(SwarmSnapshot latest, Moment now) {
+        // During a long gap between polls, a leader may have come and gone. A hanging daemon is the exception:
+        // there the gaps are just the timeouts of the polls.
+        boolean uninterrupted = isFresh(now) || is(SwarmState.DOCKER_DOWN);
+        return uninterrupted
+                && is(latest.state())
+                && poll.value().snapshot().nodeId().equals(latest.nodeId());
     }
 }

@@ -9,13 +9,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How this host's addresses follow services. Each round derives it from the one before.
+ * How well this host can serve each of its virtual IP addresses, judged by its containers and published ports.
+ * {@code AddressPolicy} derives each value from the previous one in every reconciliation round. The agent turns
+ * it into VRRP priorities, so that an address moves to a host where its service works.
  *
  * @param self this agent's name
- * @param routers as the agent last told them
- * @param containers the last that the engine listed
- * @param ports the last known ports that should answer on every node; null if nobody has told
- * @param standings by address
+ * @param routers this host's VRRP routers
+ * @param containers the local containers that claim an address, as Docker last listed them
+ * @param ports the published ports that should accept connections on every node, if known
+ * @param standings the assessment of this host for each address
+ * @param report the part of this state that is sent to the other agents
  */
 public record Following(
         String self,
@@ -26,23 +29,25 @@ public record Following(
         Serving report) {
     static final Following NONE = new Following("", List.of(), List.of(), null, Map.of(), Serving.NONE);
 
-    /** What an instance tracks, from good to bad. */
+    /** How suitable this host is to hold an address, from best to worst. */
     public enum Fitness {
+        /** This host can serve the address. */
         FIT,
-        /** The others have not seen its ports answer yet. It does not preempt. */
+        /** No peer has reached this host's ports yet, so its router does not preempt. */
         UNPROVEN,
-        /** Another host would do better. It has the lowest priority. */
+        /** Another host would serve the address better, so this router has the lowest priority. */
         OUTDONE,
-        /** No container runs. It is in FAULT. */
+        /** No local container serves the address, so the router is in the FAULT state. */
         UNFIT
     }
 
     /**
-     * This host's standing for one address.
+     * The assessment of this host for one address.
      *
-     * @param why for people only
-     * @param handOver when it last decided to hand the address over
-     * @param owner the {@linkplain Serving.Claim#party party} that has the address, and when it was last seen
+     * @param why the reason for the fitness, for display only
+     * @param handOver when this host last decided to hand the address over
+     * @param owner the {@linkplain Serving.Claim#party claimant} that owns the address, and when it was last
+     *     observed
      */
     public record Standing(
             Fitness fitness,
@@ -52,25 +57,28 @@ public record Following(
             Lag lag) {}
 
     /**
-     * This host's ports against those of the others, over time.
+     * How this host's published ports compare with the same ports on the other hosts.
      *
-     * @param since since when {@code latest} has been so
-     * @param proven whether they were level at any time since the instance started, or left FAULT
-     * @param missing the ports for which it counts as behind
+     * @param latest the result of the latest comparison
+     * @param since since when that result has been the same
+     * @param proven whether the result has been {@code LEVEL} at any time since the router started or left FAULT
+     * @param missing the ports that count as failed on this host
      */
     public record Lag(Comparison latest, Moment since, boolean proven, List<Integer> missing) {}
 
-    /** One look at the ports. */
+    /** The result of comparing this host's reachable ports with those of the other hosts. */
     public enum Comparison {
         UNKNOWN,
+        /** A port is reachable on another host, but not on this one. */
         BEHIND,
+        /** This host is no worse than the others. */
         LEVEL
     }
 
-    Following after(Observation seen) {
-        return switch (seen) {
-            case Observation.Routers told ->
-                new Following(told.self(), told.routers(), containers, ports, standings, report);
+    Following after(Observation observation) {
+        return switch (observation) {
+            case Observation.Routers changed ->
+                new Following(changed.self(), changed.routers(), containers, ports, standings, report);
             case Observation.Followed(Following next) ->
                 new Following(self, routers, next.containers, next.ports, next.standings, next.report);
             default -> this;

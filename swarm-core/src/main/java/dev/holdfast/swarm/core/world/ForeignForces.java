@@ -13,71 +13,88 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Notices a force by a person or a script. The world has the new poll, and the memory from before it. */
+/**
+ * Detects a <em>foreign force</em>: a {@code docker swarm init --force-new-cluster} that an operator or a script
+ * ran instead of the agent. Docker sends no event for it, so it is inferred from how the list of managers
+ * changes.
+ *
+ * <p>All methods expect a {@link World} that already contains the new poll, but still has the {@link Memory}
+ * from before that poll.
+ */
 final class ForeignForces {
-    private static final Duration CLOCKS_DIFFER = Duration.ofHours(1);
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
 
-    private static final Duration FORCE_SHOWS_WITHIN = Duration.ofMinutes(2);
+    /** How long after the agent's own force a change of the managers is attributed to that force. */
+    private static final Duration OWN_FORCE_WINDOW = Duration.ofMinutes(2);
 
     private ForeignForces() {}
 
-    /** {@return the last one that this agent has seen or heard of} */
+    /** Returns the latest foreign force that this agent has detected or that a peer has reported. */
     static @Nullable ForeignForce latest(Timed<Engine.Reading> poll, World world) {
         if (shows(poll, world)) {
             return new ForeignForce(
                     poll.value().snapshot().managers().getFirst().hostname(),
                     world.now().wall().getEpochSecond());
         }
-        Stream<ForeignForce> heard = world.hosts().all().stream()
+        Stream<ForeignForce> reported = world.hosts().all().stream()
                 .map(Hosts.Host::report)
                 .filter(report -> report.foreignForce() != null && world.isSameCluster(report))
                 .flatMap(report -> Stream.ofNullable(report.foreignForce()))
-                .filter(force -> force.at().isBefore(world.now().wall().plus(CLOCKS_DIFFER)));
-        return Stream.concat(Stream.ofNullable(world.memory().foreignForce()), heard)
+                .filter(force -> force.at().isBefore(world.now().wall().plus(MAX_CLOCK_SKEW)));
+        return Stream.concat(Stream.ofNullable(world.memory().foreignForce()), reported)
                 .max(Comparator.comparingLong(ForeignForce::epochSecond))
                 .orElse(null);
     }
 
-    /** Only a force takes a manager out of raft without a leader, or without demoting it. */
+    /**
+     * Returns whether the poll reveals a foreign force on this node. Only a force removes managers from Raft without
+     * demoting them, or while there is no leader.
+     */
     static boolean shows(Timed<Engine.Reading> poll, World world) {
-        SwarmSnapshot seen = poll.value().snapshot();
-        List<Manager> before = world.memory().known().managersFor(seen.nodeId());
-        if (before.size() < 2 || !world.engine().leadsAlone() || mayBeOwn(world)) {
+        SwarmSnapshot snapshot = poll.value().snapshot();
+        List<Manager> previousManagers = world.memory().known().managersFor(snapshot.nodeId());
+        if (previousManagers.size() < 2 || !world.engine().leadsAlone() || mayBeOwnForce(world)) {
             return false;
         }
-        List<SwarmNode> others = before.stream()
-                .filter(manager -> !manager.id().equals(seen.nodeId()))
-                .flatMap(manager -> seen.node(manager.id()).stream())
+        List<SwarmNode> otherNodes = previousManagers.stream()
+                .filter(manager -> !manager.id().equals(snapshot.nodeId()))
+                .flatMap(manager -> snapshot.node(manager.id()).stream())
                 .toList();
-        boolean afterBreak = poll.since().equals(poll.seen());
+        boolean firstPollWithLeader = poll.since().equals(poll.seen());
         // A node that is ready may just have been demoted and promoted again.
-        return others.stream().anyMatch(node -> node.isManagerByRole() && (afterBreak || !node.isReady()))
-                || (wasLongWithoutLeader(world) && others.stream().noneMatch(SwarmNode::isReady));
+        boolean removedWithoutDemotion = otherNodes.stream()
+                .anyMatch(node -> node.isManagerByRole() && (firstPollWithLeader || !node.isReady()));
+        boolean removedWithoutLeader =
+                wasLongWithoutLeader(world) && otherNodes.stream().noneMatch(SwarmNode::isReady);
+        return removedWithoutDemotion || removedWithoutLeader;
     }
 
-    /** A leader that is demoted leaves the Swarm without one too, but only for an election. */
+    /** Ignores short periods without a leader, such as the election after a leader is demoted. */
     private static boolean wasLongWithoutLeader(World world) {
-        Waiting waiting = world.timers().waiting();
-        return waiting.lost() && !waiting.since().isWithin(Waiting.SAME_LOSS, world.now());
+        Waiting leaderWait = world.timers().waiting();
+        return leaderWait.lost() && !leaderWait.since().isWithin(Waiting.SAME_LOSS, world.now());
     }
 
-    private static boolean mayBeOwn(World world) {
+    private static boolean mayBeOwnForce(World world) {
         return world.history().forcedEpoch(world.nodeId()) > world.version().epoch()
                 || world.history().entries().stream()
                         .anyMatch(entry -> entry.action() == Action.FORCE
                                 && entry.result() != Result.CANCELLED
-                                && entry.ended().isWithin(FORCE_SHOWS_WITHIN, world.now()));
+                                && entry.ended().isWithin(OWN_FORCE_WINDOW, world.now()));
     }
 
-    /** {@return whether this agent might have made that force itself} Otherwise the real Swarm may live on elsewhere. */
-    static boolean isSound(SwarmSnapshot seen, World world) {
-        Waiting waiting = world.timers().waiting();
-        return waiting.lost()
-                && waiting.cutOffSince() == null
-                && waiting.newerCopy() == null
-                && seen.index() >= world.version().index()
+    /**
+     * Returns whether the agent might have run the detected force itself: the leader was lost, this host was not
+     * isolated, and no newer state is known. Otherwise the real Swarm may still be running elsewhere.
+     */
+    static boolean isSound(SwarmSnapshot snapshot, World world) {
+        Waiting leaderWait = world.timers().waiting();
+        return leaderWait.lost()
+                && leaderWait.cutOffSince() == null
+                && leaderWait.newerCopy() == null
+                && snapshot.index() >= world.version().index()
                 && world.agents(SwarmSnapshot.MAX_AGE).stream()
-                        .noneMatch(
-                                other -> other.seesLeader() || other.lineage().compareTo(world.version()) > 0);
+                        .noneMatch(report ->
+                                report.seesLeader() || report.lineage().compareTo(world.version()) > 0);
     }
 }

@@ -13,34 +13,36 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of this agent, also of its earlier runs: the journal as data. Limits count them, and a procedure of several steps reads here how
- * far it has come.
+ * The operations that this agent has started, including those of its earlier runs: the in-memory form of the
+ * journal. The gate uses it to enforce rate limits, and multi-step procedures such as a rejoin use it to find
+ * their next step.
  *
- * @param entries oldest first
+ * @param entries the operations, oldest first
  */
 public record History(List<Entry> entries) {
 
     public static final History EMPTY = new History(List.of());
 
-    /** Kept for each action, besides all calls that a limit still counts. */
-    private static final int KEPT = 20;
+    /** The number of entries retained per action. Entries within the rate limit window are never dropped. */
+    private static final int RETAINED_PER_ACTION = 20;
 
-    private static final Duration HOUR = Duration.ofHours(1);
+    private static final Duration RATE_LIMIT_WINDOW = Duration.ofHours(1);
     private static final Duration MAX_BACKOFF = Duration.ofMinutes(10);
     private static final int MAX_DOUBLINGS = 10;
 
-    /** Each try writes to the disk and asks the other agents. */
-    private static final Duration PAUSE_AFTER_CANCEL = Duration.ofSeconds(10);
+    /** Even a cancelled attempt costs a disk write and requests to the other agents. */
+    private static final Duration BACKOFF_AFTER_CANCEL = Duration.ofSeconds(10);
 
-    /** Time for every engine to notice what an action did to the cluster. */
-    private static final Duration SETTLE = Duration.ofSeconds(30);
+    /** The time for every Docker daemon to notice the effect of a cluster-wide action. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(30);
 
     /**
-     * One call.
+     * One attempt to execute an operation.
      *
-     * @param id random
-     * @param ended the same as {@code begun}, if the end is not known
-     * @param answer the engine's, or why the call was cancelled; for people only
+     * @param id a random id, shared by all journal lines of this attempt
+     * @param act the operation and the reason for it
+     * @param ended when the attempt ended; equal to the start time if the end is not known
+     * @param answer Docker's reply, or the reason for the cancellation; for display only
      */
     public record Entry(long id, Plan.Act act, Moment begun, Moment ended, Result result, String answer) {
 
@@ -48,8 +50,8 @@ public record History(List<Entry> entries) {
             return new Entry(id, act, now, now, Result.RUNNING, "");
         }
 
-        public Entry end(Result how, String text, Moment now) {
-            return new Entry(id, act, begun, now, how, text);
+        public Entry end(Result outcome, String text, Moment now) {
+            return new Entry(id, act, begun, now, outcome, text);
         }
 
         public Action action() {
@@ -60,44 +62,48 @@ public record History(List<Entry> entries) {
             return act.call();
         }
 
-        /** {@return whether it is over, and may have changed something} */
+        /** Returns whether the attempt has ended without being cancelled, so that it may have changed something. */
         public boolean wasMade() {
             return result != Result.RUNNING && result != Result.CANCELLED;
         }
     }
 
-    /** {@return the history with a new entry, or with a newer form of one} */
+    /** Returns a history with the entry added, or updated if its id is already present. Old entries are pruned. */
     public History with(Entry latest) {
-        if (entries.stream()
+        boolean correctsResult = entries.stream()
                 .anyMatch(entry -> entry.id() == latest.id()
                         && entry.wasMade()
-                        && entry.begun().equals(latest.begun()))) {
-            // Later steps may have followed, so it keeps its place.
+                        && entry.begun().equals(latest.begun()));
+        if (correctsResult) {
+            // The entry keeps its position, because later steps of its procedure may follow it.
             return new History(entries.stream()
                     .map(entry -> entry.id() == latest.id() ? latest : entry)
                     .toList());
         }
         List<Entry> kept = new ArrayList<>(List.of(latest));
-        int same = 0;
+        int sameActionCount = 0;
         for (Entry entry : entries.reversed()) {
-            if (entry.action() != latest.action()
-                    || (entry.id() != latest.id()
-                            && entry.wasMade()
-                            && (++same < KEPT || entry.ended().isWithin(HOUR, latest.ended())))) {
+            if (entry.action() != latest.action()) {
                 kept.add(entry);
+            } else if (entry.id() != latest.id() && entry.wasMade()) {
+                sameActionCount++;
+                if (sameActionCount < RETAINED_PER_ACTION
+                        || entry.ended().isWithin(RATE_LIMIT_WINDOW, latest.ended())) {
+                    kept.add(entry);
+                }
             }
         }
         return new History(List.copyOf(kept.reversed()));
     }
 
-    /** {@return the calls of that action that {@linkplain Entry#wasMade were made}, oldest first} */
+    /** Returns the {@linkplain Entry#wasMade executed} entries of an action, oldest first. */
     public List<Entry> of(Action action) {
         return entries.stream()
                 .filter(entry -> entry.wasMade() && entry.action() == action)
                 .toList();
     }
 
-    /** {@return the last of {@link #of}} */
+    /** Returns the latest {@linkplain Entry#wasMade executed} entry of an action. */
     public Optional<Entry> last(Action action) {
         for (Entry entry : entries.reversed()) {
             if (entry.wasMade() && entry.action() == action) {
@@ -107,12 +113,12 @@ public record History(List<Entry> entries) {
         return Optional.empty();
     }
 
-    /** {@return the last force that was made} */
+    /** Returns the latest executed {@code docker swarm init --force-new-cluster}. */
     public Optional<Call.Force> lastForce() {
         return last(Action.FORCE).map(entry -> (Call.Force) entry.call());
     }
 
-    /** {@return the epoch of the last force, if that was made on this node; otherwise 0} */
+    /** Returns the {@linkplain Copy epoch} that the latest force started if it ran on the given node, otherwise 0. */
     long forcedEpoch(String nodeId) {
         return lastForce()
                 .filter(force -> force.nodeId().equals(nodeId))
@@ -120,72 +126,74 @@ public record History(List<Entry> entries) {
                 .orElse(0L);
     }
 
-    /** {@return what came after an entry} The order is the journal's, so a wrong clock does not change it. */
+    /** Returns the entries after the given one. This uses the journal's order, so a wrong clock has no effect. */
     public History after(Entry entry) {
         return new History(entries.subList(entries.lastIndexOf(entry) + 1, entries.size()));
     }
 
-    /** {@return the call that the executor is busy with} */
+    /** Returns the entry of the operation that is currently being executed. */
     public Optional<Entry> running() {
-        return entries.isEmpty() || entries.getLast().result() != Result.RUNNING
-                ? Optional.empty()
-                : Optional.of(entries.getLast());
+        boolean isRunning = !entries.isEmpty() && entries.getLast().result() == Result.RUNNING;
+        return isRunning ? Optional.of(entries.getLast()) : Optional.empty();
     }
 
-    /** {@return whether a call has begun or ended since that moment} */
-    public boolean hasChangedSince(Moment then) {
-        return !entries.isEmpty() && then.isBefore(entries.getLast().ended());
+    /** Returns whether an operation has started or ended after the given time. */
+    public boolean hasChangedSince(Moment time) {
+        return !entries.isEmpty() && time.isBefore(entries.getLast().ended());
     }
 
-    /** {@return the action for which the other hosts must wait; null if there is none} */
+    /** Returns the cluster-wide action that is running or still settling. Other agents wait while there is one. */
     public @Nullable Action intent(Moment now) {
         for (Entry entry : entries.reversed()) {
-            boolean lasts = entry.result() == Result.RUNNING
-                    || (entry.wasMade() && entry.ended().isWithin(SETTLE, now));
-            if (lasts && entry.action().scope() == Action.Scope.CLUSTER) {
+            boolean inEffect = entry.result() == Result.RUNNING
+                    || (entry.wasMade() && entry.ended().isWithin(SETTLE_TIME, now));
+            if (inEffect && entry.action().scope() == Action.Scope.CLUSTER) {
                 return entry.action();
             }
         }
         return null;
     }
 
-    /** {@return why its {@link Action.Limit} forbids a call now; null if it does not} */
-    public @Nullable Plan overLimit(Call call, Moment now) {
-        Action.Limit limit = call.action().limit();
-        List<Entry> same = entries.reversed().stream()
+    /** Returns the plan that blocks the operation if its {@link Action.Limit} is used up or it is backing off. */
+    public @Nullable Plan overLimit(Call operation, Moment now) {
+        Action.Limit limit = operation.action().limit();
+        List<Entry> attempts = entries.reversed().stream()
                 .filter(entry -> entry.result() != Result.RUNNING
-                        && entry.call().sameAs(call)
-                        && entry.ended().isWithin(HOUR, now))
+                        && entry.call().sameAs(operation)
+                        && entry.ended().isWithin(RATE_LIMIT_WINDOW, now))
                 .toList();
-        if (same.stream().filter(Entry::wasMade).count() >= limit.perHour()) {
-            return new Plan.Refuse(Reason.LIMIT_REACHED, call.action().label() + ", " + limit.perHour() + " times");
+        if (attempts.stream().filter(Entry::wasMade).count() >= limit.perHour()) {
+            return new Plan.Refuse(
+                    Reason.LIMIT_REACHED, operation.action().label() + ", " + limit.perHour() + " times");
         }
-        if (same.isEmpty()) {
+        if (attempts.isEmpty()) {
             return null;
         }
-        Entry last = same.getFirst();
-        long failures = same.stream()
+        Entry last = attempts.getFirst();
+        Duration backoff = backoffAfter(attempts, operation.action());
+        if (!last.ended().isWithin(backoff, now)) {
+            return null;
+        }
+        String detail = operation.action().label() + ": " + last.answer();
+        return new Plan.Wait(Reason.BACKOFF, detail, last.ended().plus(backoff));
+    }
+
+    /** Returns the delay before the next attempt, given the previous attempts, newest first. */
+    private static Duration backoffAfter(List<Entry> attempts, Action action) {
+        Duration base = action.limit().backoff();
+        long consecutiveFailures = attempts.stream()
                 .filter(Entry::wasMade)
                 .takeWhile(entry -> entry.result() == Result.FAILURE)
                 .count();
-        Duration pause = switch (last.result()) {
-            case FAILURE ->
-                shorter(MAX_BACKOFF, limit.backoff().multipliedBy(1L << Math.min(failures - 1, MAX_DOUBLINGS)));
+        return switch (attempts.getFirst().result()) {
+            case FAILURE -> min(MAX_BACKOFF, base.multipliedBy(1L << Math.min(consecutiveFailures - 1, MAX_DOUBLINGS)));
             case CANCELLED ->
-                call.action().step() == Action.Step.BEGINS
-                        ? PAUSE_AFTER_CANCEL
-                        : shorter(PAUSE_AFTER_CANCEL, limit.backoff());
+                action.step() == Action.Step.BEGINS ? BACKOFF_AFTER_CANCEL : min(BACKOFF_AFTER_CANCEL, base);
             case RUNNING, SUCCESS, UNKNOWN -> Duration.ZERO;
         };
-        return last.ended().isWithin(pause, now)
-                ? new Plan.Wait(
-                        Reason.BACKOFF,
-                        call.action().label() + ": " + last.answer(),
-                        last.ended().plus(pause))
-                : null;
     }
 
-    private static Duration shorter(Duration one, Duration other) {
-        return one.compareTo(other) < 0 ? one : other;
+    private static Duration min(Duration first, Duration second) {
+        return first.compareTo(second) < 0 ? first : second;
     }
 }

@@ -13,75 +13,95 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The {@linkplain TaskMap.Node#host hosts} that have data of one service.
+ * The nodes that hold local data (volumes or bind mounts) of one service, inferred from where its tasks have
+ * run. Holdfast uses them to keep the service with its data, and to warn when Swarm has moved it away. Nodes are
+ * identified by {@linkplain TaskMap.Node#host host name}, which survives a rejoin.
  *
- * @param current where its tasks last ran, sorted. The newest task may be elsewhere, with an empty volume
- * @param left where it ran before it was moved, the earliest first
- * @param returned whether a heal has brought it back to its first data
+ * @param current the hosts where the tasks last ran, sorted. The newest task may be elsewhere, with an empty
+ *     volume
+ * @param left the hosts where the service ran before it was moved, earliest first
+ * @param returned whether the latest move brought the service back to the earliest of these hosts
  */
 public record Homes(List<String> current, List<String> left, boolean returned) {
 
     static final Homes NONE = new Homes(List.of(), List.of(), false);
 
-    private static final Set<String> RAN = Set.of("running", "complete");
+    private static final Set<String> STARTED_STATES = Set.of("running", "complete");
 
-    /** A task also gets there without having started. */
-    private static final Set<String> MAY_HAVE_RUN = Set.of("shutdown", "failed", "orphaned");
+    /** A task can also reach these states without ever having started. */
+    private static final Set<String> POSSIBLY_STARTED_STATES = Set.of("shutdown", "failed", "orphaned");
 
-    private static final int MAX_LEFT = 10;
+    private static final int MAX_FORMER_HOSTS = 10;
 
-    Homes renamed(Map<String, String> names) {
+    Homes renamed(Map<String, String> newNames) {
         UnaryOperator<List<String>> rename = hosts -> hosts.stream()
-                .map(host -> names.getOrDefault(host, host))
+                .map(host -> newNames.getOrDefault(host, host))
                 .distinct()
                 .toList();
         return new Homes(rename.apply(current), rename.apply(left), returned);
     }
 
+    /** Returns the data nodes after a new listing of the service's tasks. {@code hostOf} maps node ids to hosts. */
     Homes after(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
-        Comparator<SwarmTask> newer = Comparator.comparing(SwarmTask::isRunning).thenComparing(SwarmTask::at);
-        Map<Integer, SwarmTask> bySlot = tasks.stream()
-                .filter(task -> RAN.contains(task.state())
-                        || (MAY_HAVE_RUN.contains(task.state())
-                                && (current.isEmpty() || current.contains(hostOf.apply(task.nodeId())))))
-                .collect(Collectors.toMap(SwarmTask::slot, task -> task, BinaryOperator.maxBy(newer)));
-        List<SwarmTask> last = bySlot.values().stream()
-                .sorted(newer.reversed())
-                // While a service is scaled down, it is not yet known which of its tasks stay.
-                .limit(Math.max(
-                        spec.replicas(),
-                        bySlot.values().stream().filter(SwarmTask::isRunning).count()))
-                .toList();
-        Set<String> now = new TreeSet<>();
-        // Swarm prunes its history, so an old task on a host that was left proves nothing.
-        last.stream()
-                .filter(task -> task.isRunning() || !left.contains(hostOf.apply(task.nodeId())))
-                .forEach(task -> now.add(hostOf.apply(task.nodeId())));
-        if (now.isEmpty() || last.size() < spec.replicas()) {
-            now.addAll(current);
-        }
-        Set<String> behind = new LinkedHashSet<>(left);
-        boolean back = returned;
-        if (!current.containsAll(now)) {
-            back = !returned && !left.isEmpty() && now.contains(left.getFirst());
-            // A forced copy of the cluster knows nothing of the tasks that a hidden majority has started.
-            boolean overruled = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task.nodeId())));
-            // An operator who brings it back has chosen. If a heal did, nobody knows yet of what was written meanwhile.
-            if (!left.isEmpty() && now.contains(left.getFirst()) && !spec.isPinned() && !overruled) {
-                behind.clear();
+        Set<String> hosts = findCurrentHosts(spec, tasks, hostOf);
+        Set<String> formerHosts = new LinkedHashSet<>(left);
+        boolean hasReturned = returned;
+        boolean movedToOtherHost = !current.containsAll(hosts);
+        if (movedToOtherHost) {
+            boolean onOriginalHost = !left.isEmpty() && hosts.contains(left.getFirst());
+            hasReturned = !returned && onOriginalHost;
+            // If an isolated manager forced a new cluster, its state lacks the tasks that the majority started.
+            boolean supersededByForce = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task.nodeId())));
+            // An operator who moves the service back has chosen which data to keep. If a heal moved it back, the
+            // operator must still be told about the data that was written elsewhere.
+            boolean movedBackByOperator = onOriginalHost && !spec.isPinned() && !supersededByForce;
+            if (movedBackByOperator) {
+                formerHosts.clear();
             } else {
-                behind.addAll(current);
+                formerHosts.addAll(current);
             }
         } else if (spec.replicas() >= current.size()) {
-            // Scaling down does not explain a missing host, so its replica has moved to the host of another one.
-            behind.addAll(current);
+            // The service was not scaled down, so the replica of a missing host now shares another replica's host.
+            formerHosts.addAll(current);
         }
+        formerHosts.removeIf(host -> hosts.contains(host) || spec.abandons(host));
         return new Homes(
-                List.copyOf(now),
-                behind.stream()
-                        .filter(host -> !now.contains(host) && !spec.abandons(host))
-                        .limit(MAX_LEFT)
-                        .toList(),
-                back);
+                List.copyOf(hosts), formerHosts.stream().limit(MAX_FORMER_HOSTS).toList(), hasReturned);
+    }
+
+    private Set<String> findCurrentHosts(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
+        List<SwarmTask> latestTasks = latestTaskPerSlot(spec, tasks, hostOf);
+        Set<String> hosts = new TreeSet<>();
+        for (SwarmTask task : latestTasks) {
+            String host = hostOf.apply(task.nodeId());
+            // Swarm prunes its task history, so an ended task on a former host may not really be the latest.
+            if (task.isRunning() || !left.contains(host)) {
+                hosts.add(host);
+            }
+        }
+        if (hosts.isEmpty() || latestTasks.size() < spec.replicas()) {
+            hosts.addAll(current);
+        }
+        return hosts;
+    }
+
+    private List<SwarmTask> latestTaskPerSlot(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
+        Comparator<SwarmTask> byRecency =
+                Comparator.comparing(SwarmTask::isRunning).thenComparing(SwarmTask::at);
+        Map<Integer, SwarmTask> bySlot = tasks.stream()
+                .filter(task -> hasRun(task, hostOf.apply(task.nodeId())))
+                .collect(Collectors.toMap(SwarmTask::slot, task -> task, BinaryOperator.maxBy(byRecency)));
+        // While a service is being scaled down, it is not yet known which of its running tasks will stay.
+        long running = bySlot.values().stream().filter(SwarmTask::isRunning).count();
+        return bySlot.values().stream()
+                .sorted(byRecency.reversed())
+                .limit(Math.max(spec.replicas(), running))
+                .toList();
+    }
+
+    private boolean hasRun(SwarmTask task, String host) {
+        boolean plausibleHost = current.isEmpty() || current.contains(host);
+        return STARTED_STATES.contains(task.state())
+                || (plausibleHost && POSSIBLY_STARTED_STATES.contains(task.state()));
     }
 }

@@ -16,38 +16,40 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is out there: the one table of the other agents.
+ * An immutable snapshot of the other Holdfast agents (the peers) and their latest reports. The peer channel
+ * supplies it to the {@link World}.
  *
- * @param off whether the configuration has no channel; false while one is only closed
- * @param configured how many agents are members, this one included; 0 without an open channel
- * @param all every agent that was heard since this one started, in the order of their names
- * @param counted the names of the members
- * @param byAddress the agent that answers at each address, or answered there last
+ * @param off whether no peer channel is configured; false if the channel is merely closed
+ * @param configured the number of member agents, including this one; 0 without an open channel
+ * @param all every peer that has reported since this agent started, sorted by name
+ * @param counted the names of the member agents
+ * @param byAddress the name of the agent that was last reached at each address
  */
 public record Hosts(
         boolean off, int configured, List<Host> all, Set<String> counted, Map<InetAddress, String> byAddress) {
 
-    /** No channel. */
+    /** The snapshot of an agent that has no peer channel. */
     public static final Hosts NONE = new Hosts(true, 0, List.of(), Set.of(), Map.of());
 
-    /** An agent that was heard within this time is there. Agents report each second. */
+    /** A peer counts as present if it has reported within this time. Agents report every second. */
     public static final Duration PRESENT = Duration.ofSeconds(5);
 
     private static final Duration MAX_TRANSIT_TIME = Duration.ofSeconds(1);
 
-    /** A host can take several minutes to shut down, mainly because of its Docker engine. */
-    private static final Duration GOODBYE_LASTS = Duration.ofMinutes(5);
+    /** A host can take several minutes to shut down, mainly because Docker is slow to stop. */
+    private static final Duration MAX_SHUTDOWN_TIME = Duration.ofMinutes(5);
 
-    /** An engine is usually back within this time after an upgrade or restart. */
-    private static final Duration ENGINE_RESTART_TIME = Duration.ofMinutes(3);
+    /** Docker is usually back within this time after an upgrade or a restart. */
+    private static final Duration DOCKER_RESTART_TIME = Duration.ofMinutes(3);
 
     /**
-     * One agent.
+     * One other agent.
      *
-     * @param heard when its report came
-     * @param left when it said that it stops; null if it was heard since. A power loss is not announced
-     * @param handedOver when an operator last handed its address over
-     * @param engineDown since when it has reported its engine as down
+     * @param report the peer's latest report
+     * @param heard when that report arrived
+     * @param left when the peer announced its shutdown, unless it has reported again since
+     * @param handedOver when an operator last handed the peer's virtual address over to another host
+     * @param engineDown since when the peer has reported its Docker daemon as down
      */
     public record Host(
             AgentReport report,
@@ -56,7 +58,7 @@ public record Hosts(
             @Nullable Moment handedOver,
             @Nullable Moment engineDown) {
 
-        /** {@return an agent that is heard for the first time} */
+        /** Creates a peer from its first report. */
         public static Host of(AgentReport report, Moment now) {
             return new Host(report, now, null, null, null).reports(report, now);
         }
@@ -65,21 +67,24 @@ public record Hosts(
             return report.agent();
         }
 
-        /** {@return this agent after another report} */
         public Host reports(AgentReport latest, Moment now) {
-            Moment down = switch (latest.state()) {
-                case DOCKER_DOWN ->
-                    Moment.earlier(
-                            Objects.requireNonNullElse(engineDown, now),
-                            now.minus(Duration.ofMillis(
-                                    Math.clamp(latest.stateMillis(), 0, ENGINE_RESTART_TIME.toMillis()))));
-                // Behind docker.socket each poll of a stopped engine hangs, and the reports in between have no state.
+            Moment downSince = switch (latest.state()) {
+                case DOCKER_DOWN -> {
+                    Duration downtime =
+                            Duration.ofMillis(Math.clamp(latest.stateMillis(), 0, DOCKER_RESTART_TIME.toMillis()));
+                    yield Moment.earlier(Objects.requireNonNullElse(engineDown, now), now.minus(downtime));
+                }
+                // With docker.socket, every poll of a stopped daemon hangs, and the reports in between have no state.
                 case null -> engineDown;
                 default -> null;
             };
-            // A report that was in transit when the agent said goodbye does not mean that it is back.
+            // A report that was in transit when the peer announced its shutdown does not mean that the peer is back.
             return new Host(
-                    latest, now, left != null && left.isWithin(MAX_TRANSIT_TIME, now) ? left : null, handedOver, down);
+                    latest,
+                    now,
+                    left != null && left.isWithin(MAX_TRANSIT_TIME, now) ? left : null,
+                    handedOver,
+                    downSince);
         }
 
         public Host leaves(Moment now) {
@@ -94,38 +99,42 @@ public record Hosts(
             return new Host(report, heard, left, now, engineDown);
         }
 
-        /** {@return why it is away only for a while, if the leader was {@code lost} then; for people} */
-        public Optional<String> expectedBack(Moment lost, Moment now) {
-            if (left != null && left.isWithin(GOODBYE_LASTS, lost)) {
+        /**
+         * Returns a text for users if the peer's outage is planned, so that the peer is expected back soon.
+         *
+         * @param leaderLostAt when the Swarm lost its leader
+         */
+        public Optional<String> expectedBack(Moment leaderLostAt, Moment now) {
+            if (left != null && left.isWithin(MAX_SHUTDOWN_TIME, leaderLostAt)) {
                 return Optional.of("was shut down");
             }
-            if (handedOver != null && handedOver.isWithin(GOODBYE_LASTS, lost)) {
+            if (handedOver != null && handedOver.isWithin(MAX_SHUTDOWN_TIME, leaderLostAt)) {
                 return Optional.of("has handed its address over");
             }
-            return engineDown != null
-                            && engineDown.isWithin(ENGINE_RESTART_TIME, now)
-                            && heard.isWithin(SwarmSnapshot.MAX_AGE, now)
-                    ? Optional.of("restarts its engine; the agent waits at most three minutes for that")
-                    : Optional.empty();
+            boolean restartsDocker = engineDown != null && engineDown.isWithin(DOCKER_RESTART_TIME, now);
+            if (restartsDocker && heard.isWithin(SwarmSnapshot.MAX_AGE, now)) {
+                return Optional.of("restarts its engine; the agent waits at most three minutes for that");
+            }
+            return Optional.empty();
         }
     }
 
-    /** {@return the reports that are younger than {@code age}} */
-    public List<AgentReport> heardWithin(Duration age, Moment now) {
+    /** Returns the reports that arrived less than {@code maxAge} ago. */
+    public List<AgentReport> heardWithin(Duration maxAge, Moment now) {
         List<AgentReport> reports = new ArrayList<>(all.size());
-        for (Host host : all) {
-            if (host.heard().isWithin(age, now)) {
-                reports.add(host.report());
+        for (Host peer : all) {
+            if (peer.heard().isWithin(maxAge, now)) {
+                reports.add(peer.report());
             }
         }
         return reports;
     }
 
     public Optional<Host> named(String agent) {
-        return all.stream().filter(host -> host.name().equals(agent)).findFirst();
+        return all.stream().filter(peer -> peer.name().equals(agent)).findFirst();
     }
 
-    /** {@return the agent at a manager's address} */
+    /** Returns the peer that runs at the manager's address. */
     public Optional<Host> of(Manager manager) {
         return Optional.ofNullable(manager.endpoint()).map(this::agentAt).flatMap(this::named);
     }
@@ -134,21 +143,25 @@ public record Hosts(
         return counted.contains(agent);
     }
 
-    /** {@return the name of the agent at a node's address; empty if none is known} An agent can claim any node id, and this checks the claim. */
+    /**
+     * Returns the name of the agent at a node's address, if known. An agent can claim any node id in its report, so
+     * callers use the address to verify the claim.
+     */
     public String agentAt(Endpoint node) {
         InetAddress address = node.address();
-        String there = address == null ? null : byAddress.get(address);
-        if (there != null) {
-            return there;
+        String agent = address == null ? null : byAddress.get(address);
+        if (agent != null) {
+            return agent;
         }
-        // Agents may listen on another network than the Swarm. Then a claim counts, if only one agent makes it.
-        List<Host> claims = all.stream()
-                .filter(host -> host.report().nodeAddress().equals(node.host()) && counts(host.name()))
+        // Agents may use another network than the Swarm. A reported address is then trusted if only one member reports
+        // it.
+        List<Host> candidates = all.stream()
+                .filter(peer -> peer.report().nodeAddress().equals(node.host()) && counts(peer.name()))
                 .toList();
-        return claims.size() == 1 ? claims.getFirst().name() : "";
+        return candidates.size() == 1 ? candidates.getFirst().name() : "";
     }
 
-    /** {@return whether that agent runs on the host that the Swarm knows by that address} */
+    /** Returns whether the agent runs on the host that has the given address in the Swarm. */
     public boolean isAt(String agent, String nodeAddress) {
         return !nodeAddress.isEmpty()
                 && agentAt(new Endpoint(nodeAddress, Endpoint.SWARM_PORT)).equals(agent);

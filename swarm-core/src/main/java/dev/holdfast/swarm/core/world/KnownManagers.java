@@ -9,30 +9,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the last leader said. Without a leader the engine tells little of it.
+ * The managers and cluster settings from the last poll that showed a leader. They are kept in the {@link Memory}
+ * because Docker reports little of them once the leader is lost, which is when healing needs them.
  *
- * @param nodeId this node's id at that time; the rest is void for any other id
- * @param cluster null if the engine did not say
- * @param managers with this node, and without who leads or is reached
+ * @param nodeId this node's id at that time; the other components are valid only while the node has this id
+ * @param cluster the cluster's id and settings, if Docker reported them
+ * @param managers all managers including this node, sorted by id, with leadership and reachability cleared
  */
 public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<Manager> managers) {
 
     static final KnownManagers NONE = new KnownManagers("", null, List.of());
 
-    /** {@return the managers, if they are those of that node's Swarm} */
+    /** Returns the managers if they were recorded under the given node id, otherwise an empty list. */
     public List<Manager> managersFor(String id) {
         return nodeId.equals(id) ? managers : List.of();
     }
 
-    KnownManagers after(SwarmSnapshot seen) {
-        if (seen.state() != SwarmState.HAS_LEADER || seen.managers().isEmpty()) {
+    KnownManagers after(SwarmSnapshot snapshot) {
+        if (snapshot.state() != SwarmState.HAS_LEADER || snapshot.managers().isEmpty()) {
             return this;
         }
         return new KnownManagers(
-                seen.nodeId(),
-                seen.cluster() == null && seen.nodeId().equals(nodeId) ? cluster : seen.cluster(),
-                seen.managers().stream()
-                        .map(one -> new Manager(one.id(), one.hostname(), one.endpoint(), "", false))
+                snapshot.nodeId(),
+                snapshot.cluster() == null && snapshot.nodeId().equals(nodeId) ? cluster : snapshot.cluster(),
+                snapshot.managers().stream()
+                        .map(manager -> new Manager(manager.id(), manager.hostname(), manager.endpoint(), "", false))
                         .sorted(Comparator.comparing(Manager::id))
                         .toList());
     }

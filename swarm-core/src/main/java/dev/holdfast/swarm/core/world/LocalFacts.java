@@ -6,13 +6,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this host knows of its node without asking the engine.
+ * Facts about the local Swarm node that are read from the disk and the kernel, and so are available without the
+ * Docker API. They help to decide whether this host can safely force a new cluster.
  *
- * @param lastIndex the end of raft's log on disk; 0 if not known
- * @param freeBytes on Docker's disk
- * @param keyEncrypted as in a Swarm with autolock
- * @param moved null unless this host has another address than the one by which the Swarm knows it
- * @param detours the routes to managers that leave the Swarm's interface
+ * @param uptime the time since the host booted
+ * @param lastIndex the last index in the Raft log on disk; 0 if no entry could be read
+ * @param freeBytes the free space on Docker's disk
+ * @param keyEncrypted whether the node's TLS key is encrypted, as it is in a Swarm with autolock
+ * @param moved present if this host no longer has the address under which the Swarm knows it
+ * @param detours the routes to other managers that do not use the Swarm's network interface
  */
 public record LocalFacts(
         Duration uptime,
@@ -23,7 +25,7 @@ public record LocalFacts(
         List<Sightings.Route> detours) {
     private static final LocalFacts UNKNOWN = new LocalFacts(Duration.ZERO, 0, Long.MAX_VALUE, false, null, List.of());
 
-    /** The Swarm knows this host by the {@code lost} address. */
+    /** A change of this host's address. The Swarm still uses the old address. */
     public record AddressChange(InetAddress lost, InetAddress now, String interfaceName) {
         public String text() {
             return lost.getHostAddress() + " is gone, it has " + now.getHostAddress()
@@ -31,7 +33,7 @@ public record LocalFacts(
         }
     }
 
-    /** {@return the latest; before the first, facts without a fault} */
+    /** Returns the latest facts, or defaults that indicate no fault if none have been read yet. */
     public static LocalFacts of(World world) {
         return world.answer(new Question.Local()).orElse(UNKNOWN);
     }

@@ -3,8 +3,9 @@ package dev.holdfast.swarm.core.world;
 import java.time.Duration;
 
 /**
- * A question to be asked again and again.
+ * A request, usually by a rule, to run a query repeatedly so that its result in the {@link World} stays fresh.
  *
- * @param every the pause after each answer; an event or an action ends it early
+ * @param every the delay between a result and the next run; a relevant Docker event or an executed action
+ *     shortens it
  */
 public record Need(Question<?> question, Duration every) {}

@@ -9,42 +9,40 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * For how long each node has been as it is. A poll without a leader starts all of it anew, and so does a time in which this agent
- * did not look. A slow answer does not.
+ * Tracks how long each Swarm node has had its current health and membership, so that rules act only on stable
+ * states. All timers restart after a poll without a leader and after a long pause between polls, but not after a
+ * slow poll.
  *
- * @param membersSince since when the roles and raft's members have been the same
- * @param polled when the latest poll ended
+ * @param nodes the timers by node id
+ * @param membersSince since when the set of nodes, their roles and their Raft membership have been unchanged
+ * @param polled when the latest poll completed
  */
 public record NodeTimers(Map<String, Seen> nodes, Moment membersSince, Moment polled) {
 
-    /** One node. */
+    /** The health and membership of one node, each with the time of its last change. */
     public record Seen(boolean healthy, Moment healthSince, SwarmNode.Membership membership, Moment membershipSince) {}
 
     static NodeTimers start(Moment now) {
         return new NodeTimers(Map.of(), now, now);
     }
 
-    NodeTimers after(Observation seen) {
-        return seen.answerTo(new Question.Poll()).map(this::afterPoll).orElse(this);
+    NodeTimers after(Observation observation) {
+        return observation.answerTo(new Question.Poll()).map(this::withPoll).orElse(this);
     }
 
-    private NodeTimers afterPoll(Observation.Answered<Engine.Reading> poll) {
+    private NodeTimers withPoll(Observation.Answered<Engine.Reading> poll) {
         Moment now = poll.seen();
         Map<String, Seen> known = polled.isWithin(SwarmSnapshot.MAX_AGE, poll.asked()) ? nodes : Map.of();
         Map<String, Seen> next = new HashMap<>();
         boolean sameMembers = true;
         for (SwarmNode node : poll.value().snapshot().nodes()) {
-            Seen before = known.get(node.id());
-            sameMembers &= before != null && before.membership() == node.membership();
-            next.put(
-                    node.id(),
-                    new Seen(
-                            node.isHealthy(),
-                            before != null && before.healthy() == node.isHealthy() ? before.healthSince() : now,
-                            node.membership(),
-                            before != null && before.membership() == node.membership()
-                                    ? before.membershipSince()
-                                    : now));
+            Seen previous = known.get(node.id());
+            boolean sameHealth = previous != null && previous.healthy() == node.isHealthy();
+            boolean sameMembership = previous != null && previous.membership() == node.membership();
+            sameMembers &= sameMembership;
+            Moment healthSince = sameHealth ? healthSince(node) : now;
+            Moment membershipSince = sameMembership ? membershipSince(node) : now;
+            next.put(node.id(), new Seen(node.isHealthy(), healthSince, node.membership(), membershipSince));
         }
         return new NodeTimers(
                 Collections.unmodifiableMap(next),
@@ -52,22 +50,22 @@ public record NodeTimers(Map<String, Seen> nodes, Moment membersSince, Moment po
                 now);
     }
 
-    /** {@return since when it has been healthy, or gone} */
+    /** Returns since when the node has been continuously healthy, or continuously unhealthy. */
     public Moment healthSince(SwarmNode node) {
-        Seen seen = nodes.get(node.id());
-        return seen == null ? polled : seen.healthSince();
+        Seen timer = nodes.get(node.id());
+        return timer == null ? polled : timer.healthSince();
     }
 
     public Moment membershipSince(SwarmNode node) {
-        Seen seen = nodes.get(node.id());
-        return seen == null ? polled : seen.membershipSince();
+        Seen timer = nodes.get(node.id());
+        return timer == null ? polled : timer.membershipSince();
     }
 
-    public boolean wasHealthyFor(SwarmNode node, Duration time) {
-        return node.isHealthy() && !healthSince(node).isWithin(time, polled);
+    public boolean wasHealthyFor(SwarmNode node, Duration duration) {
+        return node.isHealthy() && !healthSince(node).isWithin(duration, polled);
     }
 
-    public boolean wasGoneFor(SwarmNode node, Duration time) {
-        return !node.isHealthy() && !healthSince(node).isWithin(time, polled);
+    public boolean wasGoneFor(SwarmNode node, Duration duration) {
+        return !node.isHealthy() && !healthSince(node).isWithin(duration, polled);
     }
 }

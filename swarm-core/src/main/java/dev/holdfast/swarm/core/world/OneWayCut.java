@@ -6,21 +6,23 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * This host has heard routers that did not answer it. The silence of managers proves nothing then. It is saved,
- * because their agents may have stopped by the time that this one restarts.
+ * Records a one-way network partition: this host received VRRP adverts from routers that it could not reach. In
+ * such a network, unreachable managers may well be running, so forcing a new cluster is unsafe. The record is
+ * persisted because the other agents may have stopped advertising by the time this agent restarts.
  *
- * @param epochMinute when that was last so
+ * @param routers the addresses of the unreachable routers
+ * @param epochMinute when the partition was last observed, in minutes since 1970
  */
 public record OneWayCut(List<InetAddress> routers, long epochMinute) {
     static final OneWayCut NONE = new OneWayCut(List.of(), 0);
 
-    private static final Duration REMEMBERED_FOR = Duration.ofMinutes(10);
+    private static final Duration RETENTION = Duration.ofMinutes(10);
 
     /**
-     * The routers that do not answer.
+     * The VRRP routers that did not respond to a probe.
      *
-     * @param heard those that advertise now
-     * @param remembered those of {@link #fromEarlierRun}
+     * @param heard the unreachable routers that are currently sending adverts
+     * @param remembered the unreachable routers among {@link #fromEarlierRun}
      */
     public record Deaf(List<InetAddress> heard, List<InetAddress> remembered) {
         public boolean any() {
@@ -28,24 +30,25 @@ public record OneWayCut(List<InetAddress> routers, long epochMinute) {
         }
     }
 
-    /** {@return the routers that still count after a restart} */
+    /** Returns the routers recorded before the agent restarted, until they expire or this run finds its own. */
     public List<InetAddress> fromEarlierRun(World world) {
         Moment started = world.timers().started();
-        boolean counts = started.isWithin(REMEMBERED_FOR, world.now())
-                && minute(world.now()) - epochMinute <= REMEMBERED_FOR.toMinutes()
+        boolean stillValid = started.isWithin(RETENTION, world.now())
+                && toEpochMinute(world.now()) - epochMinute <= RETENTION.toMinutes()
                 && !world.timers().sightings().heardDeafRouter();
-        return counts ? routers : List.of();
+        return stillValid ? routers : List.of();
     }
 
-    OneWayCut after(Observation seen, World world) {
-        return seen.answerTo(new Question.Rivals())
-                .map(answer -> answer.value().heard())
-                .filter(heard -> !heard.isEmpty())
-                .map(heard -> new OneWayCut(heard, minute(world.now())))
+    OneWayCut after(Observation observation, World world) {
+        return observation
+                .answerTo(new Question.Rivals())
+                .map(completed -> completed.value().heard())
+                .filter(advertising -> !advertising.isEmpty())
+                .map(advertising -> new OneWayCut(advertising, toEpochMinute(world.now())))
                 .orElse(this);
     }
 
-    private static long minute(Moment at) {
-        return at.wall().getEpochSecond() / 60;
+    private static long toEpochMinute(Moment time) {
+        return Duration.ofSeconds(time.wall().getEpochSecond()).toMinutes();
     }
 }

@@ -21,167 +21,189 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which side of a split network this manager is on. Under policy {@code guarded}, a manager that reaches the witness and nobody else
- * forces, and then each side has a leader. So one that has lost both the witness and another manager must not trust its own.
+ * Detects that this manager may be on the wrong side of a network partition.
  *
- * @param clusterId empty unless this node is a manager
- * @param proven the configured witnesses, if one of them has ever answered. Nobody can force with other ones
- * @param rivals the managers that were silent while the witnesses were, and when each counts as off if it stays silent
- * @param witnessLost when the witnesses count as lost; null while one answers
+ * <p>A <em>witness</em> is a third party, such as the default gateway, that a manager must reach before it
+ * forces a new cluster under the {@code guarded} policy. A manager that reaches the witnesses but no other
+ * manager does force, and then each side of the partition has a leader. So a manager that has lost both the
+ * witnesses and another manager must not trust its own leader. That other manager is called a <em>rival</em>.
+ *
+ * @param clusterId the cluster in which this node is a manager, if any
+ * @param proven the configured witnesses, once one of them has responded. Witnesses that never respond allow no
+ *     force
+ * @param rivals the rivals, each with the time at which it is presumed powered off if it stays unreachable
+ * @param witnessLost the time from which the witnesses count as lost; absent while one of them responds
  */
 public record Partition(
         String clusterId,
         List<String> proven,
         Map<Endpoint, Moment> rivals,
         @Nullable Moment witnessLost) {
-    private static final Partition NONE = new Partition("", List.of(), Map.of(), null);
+    private static final Partition INITIAL = new Partition("", List.of(), Map.of(), null);
 
-    private static final Duration IDLE = Duration.ofSeconds(6);
-    private static final Duration ALERT = Duration.ofSeconds(1);
-    /** Longer than a few lost packets. A force and the start of its tasks take over a minute. */
-    private static final Duration WITNESS_LOST_AFTER = Duration.ofSeconds(8);
-    /** Longer than a force keeps a manager's port closed, and long enough for one answer over a bad link. */
-    private static final Duration OFF_AFTER = Duration.ofSeconds(30);
-    /** The same for a manager that has answered since the witness is back. A bad link is then more likely than a dead host. */
-    private static final Duration LIVE_OFF_AFTER = Duration.ofMinutes(2);
+    private static final Duration IDLE_PROBE_INTERVAL = Duration.ofSeconds(6);
+    private static final Duration ALERT_PROBE_INTERVAL = Duration.ofSeconds(1);
+    /** Long enough to ignore a few lost packets. A force and the start of its tasks take over a minute. */
+    private static final Duration WITNESS_TIMEOUT = Duration.ofSeconds(8);
+    /** Longer than a force keeps a manager's port closed, and long enough for one reply over a lossy link. */
+    private static final Duration RIVAL_TIMEOUT = Duration.ofSeconds(30);
+    /** Applies to a rival that has responded since the witness returned: a lossy link is likelier than a dead host. */
+    private static final Duration RESPONSIVE_RIVAL_TIMEOUT = Duration.ofMinutes(2);
 
-    /** What outlives the agent. */
+    /** The part of the detector that survives a restart of the agent. */
     public record Saved(String clusterId, List<String> proven, Set<Endpoint> rivals) {
-        static final Saved NONE = new Saved("", List.of(), Set.of());
+        static final Saved INITIAL = new Saved("", List.of(), Set.of());
     }
 
-    /** The witness gets no grace after a start: the network may have split long ago. */
+    /** Restores the detector at startup. The witnesses get no grace period, because a partition may be old. */
     static Partition start(Saved saved, Moment now) {
         return new Partition(
                 saved.clusterId(),
                 saved.proven(),
-                saved.rivals().stream().collect(Collectors.toMap(rival -> rival, _ -> now.plus(OFF_AFTER))),
+                saved.rivals().stream().collect(Collectors.toMap(rival -> rival, _ -> now.plus(RIVAL_TIMEOUT))),
                 saved.proven().isEmpty() ? null : now);
     }
 
-    Saved saved(Saved before) {
-        return before.clusterId.equals(clusterId)
-                        && before.proven.equals(proven)
-                        && before.rivals.equals(rivals.keySet())
-                ? before
-                : new Saved(clusterId, proven, Set.copyOf(rivals.keySet()));
+    /** Returns the state to persist, reusing {@code previous} if nothing has changed. */
+    Saved saved(Saved previous) {
+        boolean unchanged = previous.clusterId.equals(clusterId)
+                && previous.proven.equals(proven)
+                && previous.rivals.equals(rivals.keySet());
+        return unchanged ? previous : new Saved(clusterId, proven, Set.copyOf(rivals.keySet()));
     }
 
-    /** {@return whether a manager may have forced out of this host's sight} */
+    /** Returns whether another manager may have forced a new cluster behind a partition. */
     public static boolean hasRival(World world) {
         return !world.timers().partition().rivals.isEmpty();
     }
 
-    /** {@return what to ask} Also without a once service: a manager does not know the labels of other hosts' containers. */
+    /**
+     * Requests probes of the witnesses and, during a suspected partition, of the other managers. The probes run even
+     * if no local service depends on them, because a manager cannot see the container labels on other hosts.
+     */
     public List<Need> needs(World world) {
-        if (clusterId.isEmpty() || !watches(world)) {
+        if (clusterId.isEmpty() || !isActive(world)) {
             return List.of();
         }
-        boolean calm = witnessLost == null && rivals.isEmpty();
-        Duration every = calm ? IDLE : ALERT;
-        List<Need> needs = new ArrayList<>();
-        witnesses(world).forEach(witness -> needs.add(new Need(witness, every)));
-        for (Endpoint other : calm ? List.<Endpoint>of() : others(world)) {
-            if (witnessLost != null || rivals.containsKey(other)) {
-                needs.add(new Need(new Question.Port(other), every));
+        boolean idle = witnessLost == null && rivals.isEmpty();
+        Duration interval = idle ? IDLE_PROBE_INTERVAL : ALERT_PROBE_INTERVAL;
+        List<Need> requests = new ArrayList<>();
+        witnessQueries(world).forEach(witness -> requests.add(new Need(witness, interval)));
+        for (Endpoint manager : idle ? List.<Endpoint>of() : otherManagers(world)) {
+            if (witnessLost != null || rivals.containsKey(manager)) {
+                requests.add(new Need(new Question.Port(manager), interval));
             }
         }
-        return List.copyOf(needs);
+        return List.copyOf(requests);
     }
 
-    Partition after(Observation seen, World world) {
-        return switch (seen instanceof Observation.Answered<?> answer ? answer.question() : null) {
-            case Question.Poll _ ->
-                world.engine().is(SwarmState.WORKER)
-                        ? NONE
-                        : world.engine().withLeader().map(this::among).orElse(this);
-            case Question.AskWitness _, Question.Port _ when !clusterId.isEmpty() && watches(world) -> probed(world);
-            case null, default ->
-                witnessLost == null || watches(world) ? this : new Partition(clusterId, proven, rivals, null);
-        };
+    Partition after(Observation observation, World world) {
+        if (observation instanceof Observation.Answered<?> completed) {
+            Question<?> query = completed.question();
+            if (query instanceof Question.Poll) {
+                if (world.engine().is(SwarmState.WORKER)) {
+                    return INITIAL;
+                }
+                return world.engine()
+                        .withLeader()
+                        .map(this::retainCurrentManagers)
+                        .orElse(this);
+            }
+            boolean isProbe = query instanceof Question.AskWitness || query instanceof Question.Port;
+            if (isProbe && !clusterId.isEmpty() && isActive(world)) {
+                return evaluateProbes(world);
+            }
+        }
+        return witnessLost == null || isActive(world) ? this : new Partition(clusterId, proven, rivals, null);
     }
 
-    /** If a rival is no manager any more, an operator has decided: by a force here, or by demoting it. */
-    private Partition among(SwarmSnapshot seen) {
-        if (seen.cluster() != null && !seen.cluster().id().equals(clusterId)) {
-            return new Partition(seen.cluster().id(), List.of(), Map.of(), null);
+    /** Drops rivals that are no longer managers: an operator has resolved the conflict by a force or a demotion. */
+    private Partition retainCurrentManagers(SwarmSnapshot snapshot) {
+        if (snapshot.cluster() != null && !snapshot.cluster().id().equals(clusterId)) {
+            return new Partition(snapshot.cluster().id(), List.of(), Map.of(), null);
         }
         Map<Endpoint, Moment> next = new HashMap<>(rivals);
         next.keySet()
-                .removeIf(rival -> seen.managers().stream().noneMatch(manager -> rival.equals(manager.endpoint())));
+                .removeIf(rival -> snapshot.managers().stream().noneMatch(manager -> rival.equals(manager.endpoint())));
         return new Partition(clusterId, proven, Map.copyOf(next), witnessLost);
     }
 
-    private Partition probed(World world) {
+    private Partition evaluateProbes(World world) {
         List<String> configured = world.settings().heal().effectiveWitnesses().stream()
                 .map(Witness::toString)
                 .toList();
-        List<Optional<Witness.Outcome>> outcomes = witnesses(world).stream()
-                .map(question -> world.answer(question).map(Witness.Answer::outcome))
+        List<Optional<Witness.Outcome>> outcomes = witnessQueries(world).stream()
+                .map(query -> world.answer(query).map(Witness.Answer::outcome))
                 .toList();
-        // A force needs all witnesses, so one on this side is enough.
+        // A force needs all witnesses, so reaching one of them rules out a force on the other side.
         if (outcomes.contains(Optional.of(Witness.Outcome.ANSWERED))) {
-            return new Partition(clusterId, rivals.isEmpty() ? configured : proven, withoutHarmless(world), null);
+            return new Partition(clusterId, rivals.isEmpty() ? configured : proven, withoutHarmlessRivals(world), null);
         }
-        if (outcomes.contains(Optional.<Witness.Outcome>empty())) {
+        boolean probesPending = outcomes.stream().anyMatch(Optional::isEmpty);
+        if (probesPending) {
             return this;
         }
         if (rivals.isEmpty() && !proven.equals(configured)) {
             return new Partition(clusterId, proven, rivals, null);
         }
-        Moment lost = Objects.requireNonNullElse(witnessLost, world.now().plus(WITNESS_LOST_AFTER));
-        Map<Endpoint, Moment> next = new HashMap<>(rivals);
-        for (Endpoint other : others(world)) {
-            Reach port = world.answer(new Question.Port(other)).orElse(null);
-            // Just after a cut, the leader still lists a manager as reachable.
-            if (port == Reach.ANSWERS && follows(world, other)) {
-                next.remove(other);
-            } else if (rivals.containsKey(other)
-                    || (port != null && port != Reach.ANSWERS && !world.now().isBefore(lost))) {
-                next.merge(other, world.now().plus(OFF_AFTER), Moment::later);
-            }
-        }
-        return new Partition(clusterId, proven, Map.copyOf(next), lost);
+        Moment deadline = Objects.requireNonNullElse(witnessLost, world.now().plus(WITNESS_TIMEOUT));
+        return new Partition(clusterId, proven, findRivals(deadline, world), deadline);
     }
 
-    /** A rival is harmless if it follows this leader, or if it stays silent although the witness is back. */
-    private Map<Endpoint, Moment> withoutHarmless(World world) {
+    /** Returns the rivals while no witness responds. */
+    private Map<Endpoint, Moment> findRivals(Moment deadline, World world) {
+        boolean witnessesLost = !world.now().isBefore(deadline);
         Map<Endpoint, Moment> next = new HashMap<>(rivals);
-        rivals.forEach((rival, until) -> {
+        for (Endpoint manager : otherManagers(world)) {
+            Reach port = world.answer(new Question.Port(manager)).orElse(null);
+            // The port is checked too, because right after a partition the leader still lists a manager as reachable.
+            if (port == Reach.ANSWERS && followsOwnLeader(world, manager)) {
+                next.remove(manager);
+            } else if (rivals.containsKey(manager) || (witnessesLost && port != null && port != Reach.ANSWERS)) {
+                next.merge(manager, world.now().plus(RIVAL_TIMEOUT), Moment::later);
+            }
+        }
+        return Map.copyOf(next);
+    }
+
+    /** Drops each rival that follows this node's leader, or that stays unreachable although a witness is back. */
+    private Map<Endpoint, Moment> withoutHarmlessRivals(World world) {
+        Map<Endpoint, Moment> next = new HashMap<>(rivals);
+        rivals.forEach((rival, deadline) -> {
             Timed<Reach> port = world.answers().to(new Question.Port(rival)).orElse(null);
-            if (follows(world, rival)
-                    || (port != null
-                            && port.value() == Reach.SILENT
-                            && !port.seen().isBefore(until))) {
+            boolean presumedOff =
+                    port != null && port.value() == Reach.SILENT && !port.seen().isBefore(deadline);
+            if (presumedOff || followsOwnLeader(world, rival)) {
                 next.remove(rival);
             } else if (port != null && port.value() != Reach.SILENT) {
-                next.put(rival, port.seen().plus(LIVE_OFF_AFTER));
+                next.put(rival, port.seen().plus(RESPONSIVE_RIVAL_TIMEOUT));
             }
         });
         return Map.copyOf(next);
     }
 
-    /** A rival may have forced already. No later change of the policy or the witnesses undoes that. */
-    private boolean watches(World world) {
+    /** The detector stays active while there is a rival, because changing the policy does not undo its force. */
+    private boolean isActive(World world) {
         return world.settings().heal().mode() == HealMode.GUARDED || !rivals.isEmpty();
     }
 
-    private List<Question.AskWitness> witnesses(World world) {
+    private List<Question.AskWitness> witnessQueries(World world) {
         return world.settings().heal().effectiveWitnesses().stream()
                 .filter(witness -> rivals.isEmpty() || proven.contains(witness.toString()))
                 .map(Question.AskWitness::new)
                 .toList();
     }
 
-    /** By the last leader's list, because the engine may be down or starting during a split. */
-    private static List<Endpoint> others(World world) {
+    /** Uses the last leader's list of managers, because Docker may be down or starting during a partition. */
+    private static List<Endpoint> otherManagers(World world) {
         KnownManagers known = world.memory().known();
         return Manager.endpoints(Manager.without(known.managers(), known.nodeId()))
                 .toList();
     }
 
-    private static boolean follows(World world, Endpoint manager) {
+    private static boolean followsOwnLeader(World world, Endpoint manager) {
         return world.engine().isFresh(world.now())
-                && world.managers().stream().anyMatch(one -> one.isReached() && manager.equals(one.endpoint()));
+                && world.managers().stream()
+                        .anyMatch(listed -> listed.isReached() && manager.equals(listed.endpoint()));
     }
 }

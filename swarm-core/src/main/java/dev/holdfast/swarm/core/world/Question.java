@@ -29,36 +29,40 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that a sensor can find out without changing anything. Equal questions share one answer.
+ * A request for information about Docker, this host or the network. Rules do no I/O: they request queries
+ * through a {@link Need}, sensors run the queries in the background, and the results appear in the
+ * {@link World}. Equal queries share one result.
  *
- * @param <T> the answer; a failure is an answer too
+ * <p>"Force" below means {@code docker swarm init --force-new-cluster}.
+ *
+ * @param <T> the type of the result, which also represents failures
  */
 public sealed interface Question<T> {
 
-    /** What an event of the engine is about. */
+    /** The subject of a Docker event. */
     enum Change {
-        /** The engine has started or stopped. */
+        /** The Docker daemon has started or stopped. */
         ENGINE,
         NODE,
-        /** A service, a secret, a config or a network. Only managers hear of them. */
+        /** A service, secret, config or network has changed. Only managers receive these events. */
         SERVICE,
-        /** A container on this host. */
+        /** A container on this host has changed. */
         CONTAINER
     }
 
-    /** {@return whether such an event may change the answer} */
-    default boolean dependsOn(Change change) {
+    /** Returns whether an event of this type may change the query's result. */
+    default boolean dependsOn(Change event) {
         return switch (this) {
             case Services _ -> true;
-            case Poll _, JoinTokensSynced _ -> change == Change.ENGINE || change == Change.NODE;
-            case Containers _, Claimants _ -> change == Change.ENGINE || change == Change.CONTAINER;
-            case Local _, Standalone _, DaemonStatus _, LinksDown _ -> change == Change.ENGINE;
-            case Dropped _ -> change == Change.SERVICE || change == Change.NODE;
+            case Poll _, JoinTokensSynced _ -> event == Change.ENGINE || event == Change.NODE;
+            case Containers _, Claimants _ -> event == Change.ENGINE || event == Change.CONTAINER;
+            case Local _, Standalone _, DaemonStatus _, LinksDown _ -> event == Change.ENGINE;
+            case Dropped _ -> event == Change.SERVICE || event == Change.NODE;
             default -> false;
         };
     }
 
-    /** {@return whether Docker asks the leader for the answer, and so blocks during an election} */
+    /** Returns whether Docker forwards the query to the leader, so that it blocks during an election. */
     default boolean usesControlPlane() {
         return switch (this) {
             case Poll _,
@@ -74,7 +78,10 @@ public sealed interface Question<T> {
         };
     }
 
-    /** A question in a hash table. Without the class they would collide: every record without components has the hash code 0. */
+    /**
+     * Wraps a query for use as a map key. The hash includes the query's class, because every record without
+     * components has the hash code 0.
+     */
     record Key(int hash, Question<?> question) {
         @Override
         public int hashCode() {
@@ -91,131 +98,137 @@ public sealed interface Question<T> {
         return new Key(31 * getClass().getName().hashCode() + hashCode(), this);
     }
 
-    /** The engine's part in the Swarm. */
+    /** Reads the Swarm state of the local Docker daemon. */
     record Poll() implements Question<Engine.Reading> {}
 
-    /** Whether the journal can be read and written. */
+    /** Checks whether the journal can be read and written. */
     record Disk() implements Question<Storage> {}
 
-    /** Another agent's report of this moment; empty if it does not answer. */
+    /** Fetches another agent's current report. The result is empty if the agent does not reply. */
     record Report(String agent) implements Question<Optional<AgentReport>> {}
 
-    /** A request to another agent. */
+    /** Sends a request to another agent. */
     record Ask(String agent, PeerRequest request) implements Question<PeerReply> {}
 
-    /** The addresses on this host's interfaces. */
+    /** Lists the IP addresses on this host's interfaces. */
     record Addresses() implements Question<Set<InetAddress>> {}
 
-    /** The running containers of services on this host. Needs no leader. */
+    /** Lists the running service containers on this host. Works without a leader. */
     record Containers() implements Question<ApiReply<List<TaskContainer>>> {}
 
-    /** The services and their tasks. Needs a leader. */
+    /** Lists the services and their tasks. Requires a leader. */
     record Services() implements Question<ApiReply<Workload>> {}
 
-    // ---- before a force
+    // Evidence for or against a force.
 
-    /** What this host knows of its node without asking the engine. */
+    /** Reads facts about the local node from the disk and the kernel. */
     record Local() implements Question<LocalFacts> {}
 
-    /** Whether this host or another agent reaches a manager. */
+    /** Checks whether this host or any other agent can connect to a manager. */
     record Probe(Endpoint manager) implements Question<Sightings.Probe> {}
 
-    /** Whether the program at a manager's address shows a manager's certificate of this Swarm; true if the CA is not known. */
+    /** Checks that the endpoint presents a manager certificate of this Swarm. True if the CA is unknown. */
     record IsManager(Endpoint manager) implements Question<Boolean> {}
 
-    /** Whether a witness answers on the Swarm's network. */
+    /** Checks whether a {@link Witness} responds on the Swarm's network. */
     record AskWitness(Witness witness) implements Question<Witness.Answer> {}
 
-    /** Whether the routers that this host hears also hear it. */
+    /** Finds the VRRP routers whose adverts arrive here, but which this host cannot reach. */
     record Rivals() implements Question<OneWayCut.Deaf> {}
 
-    // ---- after a force
+    // Recovery after a force.
 
-    /** Whether the engine listens on the gossip port. */
+    /** Checks whether Docker listens on the gossip port. */
     record Listens() implements Question<Boolean> {}
 
-    /** This engine's part of the overlay networks. Needs a leader. */
+    /** Reads this node's overlay load balancers and gossip peers. Requires a leader. */
     record Networks() implements Question<ApiReply<Overlay>> {}
 
-    /** What clients on this host get from the services. Needs a leader, and takes up to half a minute. */
+    /** Connects to the services as a client on this host would. Requires a leader and takes up to 30 s. */
     record Clients() implements Question<ApiReply<List<CheckResult>>> {}
 
-    /** The containers outside of services, running or not. */
+    /** Lists the containers that belong to no service, including stopped ones. */
     record Standalone() implements Question<ApiReply<List<StandaloneContainer>>> {}
 
-    /** Which run of the daemon this is, and whether it could start again. */
+    /** Identifies the current run of the Docker daemon, and checks whether the daemon could be restarted. */
     record DaemonStatus() implements Question<ApiReply<Daemon>> {}
 
-    /** The addresses of the daemons that this one gossips with, and its own. Needs no leader. */
+    /** Lists the addresses of all members of this daemon's gossip cluster. Works without a leader. */
     record GossipPeers() implements Question<ApiReply<Set<String>>> {}
 
-    /** Asks the healer's agent to drain this node. The answer is why Docker must not restart yet; empty if it may. */
+    /**
+     * Asks the agent that forced to drain this node. The result is the reason why Docker must not restart yet, or
+     * empty if it may.
+     */
     record Drained(String healer) implements Question<Optional<Plan>> {}
 
-    /** Whether a TCP port accepts a connection. */
+    /** Checks whether a TCP port accepts a connection. */
     record Connect(Endpoint to) implements Question<Boolean> {}
 
-    /** The managers to which a connection has sent the same data several times. */
+    /** Finds the managers to which a TCP connection is stuck in retransmission. */
     record Stalled() implements Question<Set<Endpoint>> {}
 
-    /** The names of this host's links that are down, by index. */
+    /** Lists the names of this host's network links that are down, by interface index. */
     record LinksDown() implements Question<Map<Integer, String>> {}
 
-    /** Whether one of them still is. */
+    /** Checks whether the link with this interface index is still down. */
     record LinkDown(int index) implements Question<Boolean> {}
 
-    // ---- the managers
+    // Manager membership and rejoining.
 
-    /** Whether this host itself reaches a manager. Unlike a {@link Probe}, it is no evidence for a force. */
+    /** Checks whether this host can connect to a manager. Unlike {@link Probe}, this is no evidence for a force. */
     record Port(Endpoint manager) implements Question<Reach> {}
 
     /**
-     * The changes that a force elsewhere has dropped. Its sensor also keeps those that one may drop. Needs a leader.
+     * Finds the spec changes that a force on another manager has dropped. As a side effect, the sensor archives the
+     * changes that a future force could drop. Requires a leader.
      *
-     * @param lost the ids of the lost managers
-     * @param noticed names the last force
-     * @param open false once that is dealt with
+     * @param lost the node ids of the managers that are currently lost
+     * @param noticed when the latest force was detected, which identifies that force
+     * @param open false once the dropped changes have been redeployed or dismissed
      */
     record Dropped(String clusterId, List<String> lost, Instant noticed, boolean open)
             implements Question<ApiReply<List<DroppedChange>>> {}
 
-    /** What people have made in the Swarm. Needs a leader. */
+    /** Lists the objects that users have created in the Swarm. Requires a leader. */
     record Inventory() implements Question<ApiReply<SwarmObjects>> {}
 
     /**
-     * Whether the join tokens on this host's disk are up to date. Its sensor updates them, so that they never enter the world.
+     * Updates the join tokens on this host's disk, and returns whether that succeeded. The sensor does this itself
+     * so that the secret tokens never enter the {@link World}.
      *
-     * @param keep false if this host must no longer have them
+     * @param keep true to save the current tokens, false to delete them
      */
     record JoinTokensSynced(boolean keep) implements Question<Boolean> {}
 
-    /** What a leave would make the engine forget. */
+    /** Reads the node settings that Docker would forget on leaving the Swarm. */
     record Setup() implements Question<ApiReply<NodeSetup>> {}
 
-    /** The address that this host has in the place of that one; empty unless it is lost. */
+    /** Finds the address that has replaced a lost address of this host. Empty if the address is not lost. */
     record NewAddress(String old) implements Question<Optional<InetAddress>> {}
 
     /**
-     * What would keep this host from joining; empty if nothing would. It asks these agents to readmit it, so they may demote its node.
+     * Asks other agents to readmit this host, which may cause them to demote its former node. The result is what
+     * prevents the join, or empty if nothing does.
      *
-     * @param reachFirst unless empty, nobody is asked before one of these answers
+     * @param reachFirst if not empty, no agent is asked unless one of these managers is reachable
      */
     record WayBack(OwnNode former, List<String> agents, List<Endpoint> reachFirst)
             implements Question<Optional<Plan>> {}
 
-    // ---- data
+    // Data safety.
 
-    /** The ids of the other nodes of the {@link TaskMap} whose engine accepts connections. Needs no leader. */
+    /** Finds the ids of the other nodes in the {@link TaskMap} whose gossip port is open. Works without a leader. */
     record LivingNodes() implements Question<Set<String>> {}
 
-    // ---- addresses of services
+    // Virtual addresses of services.
 
-    /** The containers on this host that want an address. Needs no Swarm. */
+    /** Lists the containers on this host that claim a virtual address. Works without a Swarm. */
     record Claimants() implements Question<ApiReply<List<Claimant>>> {}
 
-    /** Which TCP ports of other hosts accept a connection from this one. */
+    /** Checks which TCP ports of other hosts accept a connection from this host. */
     record OpenPorts(List<Target> hosts) implements Question<List<Serving.Sighting>> {
-        /** One address of another host. */
+        /** An address of another host, and the ports to probe there. */
         public record Target(String address, List<Integer> ports) {}
     }
 }

@@ -6,14 +6,19 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.time.Timed;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What a manager with a leader knows of the hosts that want to leave and join again. Only requests with a valid proof reach the world. */
+/**
+ * Evaluates, on a manager that has a leader, the requests of former managers that have dropped out of the Swarm
+ * and want to leave and join again. A request reaches the {@link World} only after its sender has proven that it
+ * holds the manager join token.
+ */
 public final class Readmission {
     private Readmission() {}
 
-    /** {@return the ids of the nodes that have dropped out, and whose agents ask to be readmitted} */
+    /** Returns the ids of the nodes whose agents request readmission and that {@linkplain #mayReturn may rejoin}. */
     public static Set<String> leaving(World world) {
         Set<String> ids = asking(world);
         ids.removeIf(id -> !mayReturn(world, id));
@@ -22,27 +27,26 @@ public final class Readmission {
 
     static Set<String> asking(World world) {
         Set<String> ids = new TreeSet<>();
-        for (Timed<Observation.Requested> each : world.role().requests()) {
-            if (each.value().request() instanceof PeerRequest.Readmit request) {
+        for (Timed<Observation.Requested> received : world.role().requests()) {
+            if (received.value().request() instanceof PeerRequest.Readmit request) {
                 ids.add(request.formerNodeId());
             }
         }
         return ids;
     }
 
-    /** {@return whether a node was listed once, and is no manager that the leader reaches} */
+    /** Returns whether the node is or was part of this Swarm, and is not currently a reachable manager. */
     public static boolean mayReturn(World world, String nodeId) {
-        return world.hasLeader()
-                && (world.node(nodeId).isPresent()
-                        || world.memory().roles().listed().containsKey(nodeId))
-                && world.node(nodeId)
-                        .filter(SwarmNode::isManagerByRole)
-                        .map(SwarmNode::manager)
-                        .filter(Manager::isReached)
-                        .isEmpty();
+        Optional<SwarmNode> node = world.node(nodeId);
+        boolean known = node.isPresent() || world.memory().roles().listed().containsKey(nodeId);
+        boolean reachableManager = node.filter(SwarmNode::isManagerByRole)
+                .map(SwarmNode::manager)
+                .filter(Manager::isReached)
+                .isPresent();
+        return world.hasLeader() && known && !reachableManager;
     }
 
-    /** {@return what the leader says of a node} */
+    /** Returns the node's status in the leader's node list, and whether it was demoted on purpose. */
     public static NodeStatus standing(World world, String nodeId) {
         Roles roles = world.memory().roles();
         SwarmNode node = world.node(nodeId).orElse(null);
@@ -58,7 +62,10 @@ public final class Readmission {
         return new NodeStatus(node.isHealthy() ? NodeStatus.Kind.REACHABLE : NodeStatus.Kind.UNREACHABLE, false);
     }
 
-    /** {@return whether the former entry must leave raft before the join} If the newcomer failed at once, there must still be a quorum. */
+    /**
+     * Returns whether the host's former node must leave Raft before the host joins again. The Swarm must keep its
+     * quorum even if the new manager fails right after joining.
+     */
     public static boolean isInTheWay(World world, String nodeId) {
         return !standing(world, nodeId).demoted()
                 && world.node(nodeId).map(SwarmNode::manager).isPresent()

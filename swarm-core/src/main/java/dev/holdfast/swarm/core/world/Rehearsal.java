@@ -17,123 +17,129 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A world that goes on after a loss. It stands in for the sensors: what the loss does not touch stays as it really is.
+ * Simulates how the {@link World} would evolve after a hypothetical loss of hosts and of the quorum, for
+ * {@code holdfast whatif}. It replaces the sensors: queries that the loss affects get simulated results, and all
+ * others keep their real results.
  *
- * @param real the world before the loss
+ * @param real the actual world, before the loss
+ * @param loss the hosts and witnesses that are assumed to be lost
+ * @param world the simulated world
  */
 public record Rehearsal(World real, Loss loss, World world) {
     static Rehearsal begin(World real, Loss loss) {
         return new Rehearsal(real, loss, real.after(new Observation.Ordered(Order.NONE))).at(real.now());
     }
 
-    public Rehearsal after(Observation seen) {
-        return new Rehearsal(real, loss, world.after(seen));
+    public Rehearsal after(Observation observation) {
+        return new Rehearsal(real, loss, world.after(observation));
     }
 
-    /** {@return the rehearsal at a later time, with the reports and the poll of that time} */
+    /** Advances the simulation to the given time, with fresh peer reports and a fresh poll of Docker. */
     public Rehearsal at(Moment now) {
-        Hosts hosts = real.hosts();
-        List<Hosts.Host> left = real.heard(Hosts.PRESENT).stream()
+        Hosts peers = real.hosts();
+        List<Hosts.Host> survivors = real.heard(Hosts.PRESENT).stream()
                 .filter(report -> !loss.agents().contains(report.agent()))
-                .map(report -> Hosts.Host.of(leaderless(report), now))
+                .map(report -> Hosts.Host.of(withoutLeader(report), now))
                 .toList();
         return after(new Observation.Tick(
-                        now, new Hosts(hosts.off(), hosts.configured(), left, hosts.counted(), hosts.byAddress())))
+                        now, new Hosts(peers.off(), peers.configured(), survivors, peers.counted(), peers.byAddress())))
                 .ask(new Question.Disk())
                 .ask(new Question.Poll());
     }
 
-    /** {@return the rehearsal with an answer to that question, if it can be foreseen} */
+    /** Adds the predicted result of the query to the simulated world. Does nothing if there is no prediction. */
     @SuppressWarnings("unchecked")
-    public <T> Rehearsal ask(Question<T> question) {
-        return answer(question)
-                .map(value -> after(new Observation.Answered<>(question, (T) value, world.now(), world.now())))
+    public <T> Rehearsal ask(Question<T> query) {
+        return predictResult(query)
+                .map(value -> after(new Observation.Answered<>(query, (T) value, world.now(), world.now())))
                 .orElse(this);
     }
 
-    private Optional<?> answer(Question<?> question) {
-        return switch (question) {
-            case Question.Poll _ -> Optional.ofNullable(real.engine().poll()).map(poll -> leaderless(poll.value()));
-            case Question.Probe(Endpoint at) ->
-                Optional.of(new Sightings.Probe(
-                        real.managers().stream()
-                                        .anyMatch(one ->
-                                                at.equals(one.endpoint()) && one.isReached() && reaches(one.id()))
-                                ? Reach.ANSWERS
-                                : Reach.SILENT,
-                        List.of(),
-                        null));
-            case Question.AskWitness witness -> real.answer(witness).map(this::afterLoss);
+    private Optional<?> predictResult(Question<?> query) {
+        return switch (query) {
+            case Question.Poll _ -> Optional.ofNullable(real.engine().poll()).map(poll -> withoutLeader(poll.value()));
+            case Question.Probe(Endpoint endpoint) -> Optional.of(predictProbe(endpoint));
+            case Question.AskWitness witness -> real.answer(witness).map(this::predictWitness);
             case Question.DaemonStatus _ -> Optional.of(new ApiReply.NotAsked<>());
             case Question.Rivals _ -> Optional.of(new OneWayCut.Deaf(List.of(), List.of()));
-            case Question.LivingNodes _ ->
-                real.engine()
-                        .withLeader()
-                        .map(seen -> seen.readyNodes().stream()
-                                .filter(id -> !id.equals(seen.nodeId()) && reaches(id))
-                                .collect(Collectors.toSet()));
-            default -> real.answer(question);
+            case Question.LivingNodes _ -> real.engine().withLeader().map(this::reachableNodes);
+            default -> real.answer(query);
         };
     }
 
-    private boolean reaches(String nodeId) {
+    private Sightings.Probe predictProbe(Endpoint endpoint) {
+        boolean reachable = real.managers().stream()
+                .anyMatch(manager ->
+                        endpoint.equals(manager.endpoint()) && manager.isReached() && staysReachable(manager.id()));
+        return new Sightings.Probe(reachable ? Reach.ANSWERS : Reach.SILENT, List.of(), null);
+    }
+
+    private Set<String> reachableNodes(SwarmSnapshot snapshot) {
+        return snapshot.readyNodes().stream()
+                .filter(id -> !id.equals(snapshot.nodeId()) && staysReachable(id))
+                .collect(Collectors.toSet());
+    }
+
+    private boolean staysReachable(String nodeId) {
         return !loss.nodes().contains(nodeId)
                 && !loss.cutOff().contains(nodeId)
                 && !loss.cutOff().contains(real.nodeId());
     }
 
-    /** A witness that counts is reached over the Swarm's network, and is lost with it. */
-    private Witness.Answer afterLoss(Witness.Answer now) {
-        String name = now.witness().toString();
+    /** A valid witness is reached over the Swarm's network, so a host that is cut off loses the witness too. */
+    private Witness.Answer predictWitness(Witness.Answer actual) {
+        String name = actual.witness().toString();
         boolean lost = loss.witnesses().contains(name)
-                || (now.outcome() == Witness.Outcome.ANSWERED && loss.cutOff().contains(real.nodeId()));
-        return lost ? new Witness.Answer(now.witness(), Witness.Outcome.SILENT, name) : now;
+                || (actual.outcome() == Witness.Outcome.ANSWERED
+                        && loss.cutOff().contains(real.nodeId()));
+        return lost ? new Witness.Answer(actual.witness(), Witness.Outcome.SILENT, name) : actual;
     }
 
-    private static Engine.Reading leaderless(Engine.Reading now) {
-        SwarmSnapshot seen = now.snapshot();
-        return seen.state() != SwarmState.HAS_LEADER
-                ? now
-                : new Engine.Reading(
-                        new SwarmSnapshot(
-                                SwarmState.NO_LEADER,
-                                "",
-                                null,
-                                seen.nodeId(),
-                                seen.nodeAddress(),
-                                seen.managers(),
-                                List.of(),
-                                null,
-                                seen.observedNanos(),
-                                EngineFault.NONE,
-                                SwarmSnapshot.LocalState.OTHER),
-                        now.dataFolder(),
-                        now.liveRestore());
+    private static Engine.Reading withoutLeader(Engine.Reading actual) {
+        SwarmSnapshot snapshot = actual.snapshot();
+        if (snapshot.state() != SwarmState.HAS_LEADER) {
+            return actual;
+        }
+        return new Engine.Reading(
+                new SwarmSnapshot(
+                        SwarmState.NO_LEADER,
+                        "",
+                        null,
+                        snapshot.nodeId(),
+                        snapshot.nodeAddress(),
+                        snapshot.managers(),
+                        List.of(),
+                        null,
+                        snapshot.observedNanos(),
+                        EngineFault.NONE,
+                        SwarmSnapshot.LocalState.OTHER),
+                actual.dataFolder(),
+                actual.liveRestore());
     }
 
-    /** All copies with a leader are equally new. */
-    private AgentReport leaderless(AgentReport now) {
-        boolean manager = now.state() == SwarmState.HAS_LEADER;
+    /** Predicts a peer's report. Managers that share a leader are assumed to have this node's state version. */
+    private AgentReport withoutLeader(AgentReport actual) {
+        boolean manager = actual.state() == SwarmState.HAS_LEADER;
         Set<String> running = real.memory().tasks().services().stream()
-                .filter(service -> service.nodes().contains(now.nodeId()))
+                .filter(service -> service.nodes().contains(actual.nodeId()))
                 .map(service -> service.spec().id())
                 .collect(Collectors.toSet());
         return new AgentReport(
-                now.agent(),
-                loss.masters().contains(now.agent()),
-                manager ? SwarmState.NO_LEADER : now.state(),
-                now.stateMillis(),
-                now.nodeId(),
-                now.nodeAddress(),
-                now.clusterId(),
+                actual.agent(),
+                loss.masters().contains(actual.agent()),
+                manager ? SwarmState.NO_LEADER : actual.state(),
+                actual.stateMillis(),
+                actual.nodeId(),
+                actual.nodeAddress(),
+                actual.clusterId(),
                 "",
-                manager ? real.memory().copy().version() : now.lineage(),
-                now.observes(),
+                manager ? real.memory().copy().version() : actual.lineage(),
+                actual.observes(),
                 running,
                 null,
-                now.serving(),
-                now.dataLocations(),
-                now.obstacle(),
+                actual.serving(),
+                actual.dataLocations(),
+                actual.obstacle(),
                 null,
                 ForceNews.NONE,
                 0);

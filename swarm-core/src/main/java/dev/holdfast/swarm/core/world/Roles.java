@@ -14,16 +14,19 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The roles of the nodes when they were last listed. They tell a node that was demoted and removed from one that a force lost.
+ * The last known role of each Swarm node, including nodes that are no longer listed. The roles distinguish a
+ * manager that an operator demoted on purpose from one that was lost when a new cluster was forced; only the
+ * latter may rejoin as a manager. Part of the {@link Memory}.
  *
- * @param listed by node id, the oldest first
+ * @param own the last known identity and role of the local node
+ * @param listed the roles by node id, oldest entry first
  */
 public record Roles(OwnNode own, Map<String, Listed> listed) {
     static final Roles NONE = new Roles(OwnNode.NONE, Map.of());
 
     private static final int MAX_NODES = 500;
-    /** Time for an agent that crashed during a demotion to see its effect. */
-    private static final Duration DEMOTION_SHOWS = Duration.ofMinutes(10);
+    /** Long enough for an agent that crashed during a demotion to restart and observe the effect. */
+    private static final Duration DEMOTION_WINDOW = Duration.ofMinutes(10);
 
     /** The role of one node. */
     public enum Listed {
@@ -33,36 +36,45 @@ public record Roles(OwnNode own, Map<String, Listed> listed) {
         RETURNING
     }
 
-    Roles after(Observation.Answered<?> answer, SwarmSnapshot seen, World world) {
-        if (answer.question() instanceof Question.Poll) {
+    Roles after(Observation.Answered<?> completed, SwarmSnapshot snapshot, World world) {
+        if (completed.question() instanceof Question.Poll) {
             LinkedHashMap<String, Listed> next = new LinkedHashMap<>(listed);
-            seen.nodes().forEach(node -> next.put(node.id(), roleOf(node, world)));
+            snapshot.nodes().forEach(node -> next.put(node.id(), roleOf(node, world)));
             while (next.size() > MAX_NODES) {
                 next.pollFirstEntry();
             }
-            return new Roles(own.after(seen, world.version().epoch()), Collections.unmodifiableMap(next));
+            return new Roles(own.after(snapshot, world.version().epoch()), Collections.unmodifiableMap(next));
         }
-        boolean demoted = seen.state() == SwarmState.WORKER
-                && answer.question() instanceof Question.Ask(String _, PeerRequest.Standing(String nodeId))
-                && nodeId.equals(own.id())
-                && answer.value() instanceof PeerReply.Standing(String clusterId, PeerReply.NodeStatus status)
-                && clusterId.equals(own.clusterId())
-                && status.kind() == PeerReply.NodeStatus.Kind.WORKER;
+        boolean demoted = snapshot.state() == SwarmState.WORKER && confirmsOwnDemotion(completed);
         return demoted ? new Roles(own.asWorker(), listed) : this;
     }
 
-    /** The demotion that a host waits for may also come from another agent, or from a person. */
+    /** Returns whether the result is a peer's reply that this cluster's leader lists the local node as a worker. */
+    private boolean confirmsOwnDemotion(Observation.Answered<?> completed) {
+        return completed.question() instanceof Question.Ask(String _, PeerRequest.Standing(String nodeId))
+                && nodeId.equals(own.id())
+                && completed.value() instanceof PeerReply.Standing(String clusterId, PeerReply.NodeStatus status)
+                && clusterId.equals(own.clusterId())
+                && status.kind() == PeerReply.NodeStatus.Kind.WORKER;
+    }
+
+    /** Returns the role to record for a node in the leader's list. */
     Listed roleOf(SwarmNode node, World world) {
         if (node.isManagerByRole()) {
             return Listed.MANAGER;
         }
-        Listed before = listed.get(node.id());
-        boolean returns = before == Listed.RETURNING
-                || (before == Listed.MANAGER && Readmission.asking(world).contains(node.id()))
-                || world.history().of(Action.DEMOTE).stream()
-                        .anyMatch(entry -> entry.act().reason() == Reason.REJOINING
-                                && entry.act().subject().equals(node.id())
-                                && entry.ended().isWithin(DEMOTION_SHOWS, world.now()));
-        return returns ? Listed.RETURNING : Listed.WORKER;
+        Listed previous = listed.get(node.id());
+        // Another agent or an operator may have carried out the demotion that the host was waiting for.
+        boolean demotedOnRequest =
+                previous == Listed.MANAGER && Readmission.asking(world).contains(node.id());
+        boolean rejoining = previous == Listed.RETURNING || demotedOnRequest || wasDemotedForRejoin(node, world);
+        return rejoining ? Listed.RETURNING : Listed.WORKER;
+    }
+
+    private static boolean wasDemotedForRejoin(SwarmNode node, World world) {
+        return world.history().of(Action.DEMOTE).stream()
+                .anyMatch(entry -> entry.act().reason() == Reason.REJOINING
+                        && entry.act().subject().equals(node.id())
+                        && entry.ended().isWithin(DEMOTION_WINDOW, world.now()));
     }
 }

@@ -16,11 +16,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which manager answered when, since this host began to probe them without a leader.
+ * The results of probing the other managers since the leader was lost. The conditions for forcing a new cluster
+ * use it to distinguish managers that are really down from managers that are flapping or hidden by the network.
  *
- * @param proven the detours that worked while there was a leader
- * @param cut when a {@link OneWayCut} was last found
- * @param heardDeafRouter whether this run of the agent has found one itself
+ * <p>A <em>detour</em> is a route to a manager that does not use the Swarm's network interface.
+ *
+ * @param managers the history of each manager that is being probed
+ * @param proven the detours that worked while the Swarm had a leader
+ * @param cut when a {@link OneWayCut} was last detected
+ * @param heardDeafRouter whether this run of the agent detected that partition, rather than loading it from disk
  */
 public record Sightings(
         Map<Endpoint, Sighting> managers,
@@ -32,32 +36,36 @@ public record Sightings(
     /** Longer than the gap from a lost packet, shorter than any real outage. */
     static final Duration MIN_OUTAGE = Duration.ofSeconds(5);
 
-    /** A way to a manager; {@code source} is null if there is none. */
+    /** The route to a manager. Interface and source address are absent if the kernel has no route. */
     public record Route(
             Endpoint manager,
             String interfaceName,
             @Nullable InetAddress source) {}
 
     /**
-     * One probe.
+     * The result of probing one manager.
      *
-     * @param reachedBy the other agents that reach the manager, as in the SWIM protocol
-     * @param detour null if the route uses the Swarm's interface
+     * @param direct the result of this host's own connection attempt
+     * @param reachedBy the other agents that reached the manager (indirect probes, as in the SWIM protocol)
+     * @param detour the route to the manager, if it does not use the Swarm's interface
      */
     public record Probe(
             Reach direct, List<String> reachedBy, @Nullable Route detour) {
-        /** {@return whether this host or another agent has reached it} */
+        /** Returns whether this host or another agent reached the manager. */
         public boolean answers() {
             return direct == Reach.ANSWERS || !reachedBy.isEmpty();
         }
     }
 
     /**
-     * The probes of one manager. A time is null if that has not happened.
+     * The probe history of one manager.
      *
-     * @param back when it answered again after a silence too long for a lost packet
-     * @param hidden when a firewall or a route last seemed to hide it
-     * @param reporter the agent that got the last answer; empty if this one did
+     * @param probed when the manager was last probed
+     * @param answered when the manager was last reached
+     * @param silentSince since when all probes have failed
+     * @param back when the manager was reached again after a real outage
+     * @param hidden when a firewall or a route last seemed to hide the manager
+     * @param reporter the peer that last reached the manager; absent if this agent reached it directly
      */
     public record Sighting(
             @Nullable Moment probed,
@@ -68,11 +76,11 @@ public record Sightings(
             String reporter) {
         private static final Sighting NEVER = new Sighting(null, null, null, null, null, "");
 
-        public boolean answeredWithin(Duration time, Moment now) {
-            return answered != null && answered.isWithin(time, now);
+        public boolean answeredWithin(Duration duration, Moment now) {
+            return answered != null && answered.isWithin(duration, now);
         }
 
-        private Sighting after(Probe probe, boolean unproven, Moment at) {
+        private Sighting after(Probe probe, boolean overUnprovenDetour, Moment at) {
             if (probe.answers()) {
                 return new Sighting(
                         at,
@@ -82,57 +90,58 @@ public record Sightings(
                         null,
                         probe.direct() == Reach.ANSWERS ? "" : probe.reachedBy().getFirst());
             }
-            // In a gap between two probes, as when this host was paused, the manager may have been there.
-            boolean continues = silentSince != null && probed != null && probed.isFresh(SwarmSnapshot.MAX_AGE, at);
+            // During a long gap between probes, for example while this host was suspended, the manager may have been
+            // up.
+            boolean outageContinues =
+                    silentSince != null && probed != null && probed.isFresh(SwarmSnapshot.MAX_AGE, at);
             return new Sighting(
                     at,
                     answered,
-                    continues ? silentSince : at,
+                    outageContinues ? silentSince : at,
                     back,
-                    unproven || probe.direct() == Reach.HIDDEN ? at : hidden,
+                    overUnprovenDetour || probe.direct() == Reach.HIDDEN ? at : hidden,
                     reporter);
         }
     }
 
-    Sightings after(Observation seen, World world) {
-        if (seen instanceof Observation.Planned planned && !managers.isEmpty()) {
+    Sightings after(Observation observation, World world) {
+        if (observation instanceof Observation.Planned round && !managers.isEmpty()) {
             Map<Endpoint, Sighting> next = new HashMap<>(managers);
             next.keySet()
                     .removeIf(manager -> SuspectedLoss.hasUndoubtedLeader(world)
-                            || !planned.needed().contains(new Question.Probe(manager).key()));
+                            || !round.needed().contains(new Question.Probe(manager).key()));
             return new Sightings(Collections.unmodifiableMap(next), proven, cut, heardDeafRouter);
         }
-        if (seen instanceof Observation.Answered<?> answer) {
-            if (answer.question() instanceof Question.Probe(Endpoint manager)
-                    && answer.value() instanceof Probe probe) {
-                return probed(manager, probe, answer.asked(), world);
+        if (observation instanceof Observation.Answered<?> completed) {
+            if (completed.question() instanceof Question.Probe(Endpoint manager)
+                    && completed.value() instanceof Probe probe) {
+                return withProbe(manager, probe, completed.asked(), world);
             }
-            if (answer.value() instanceof OneWayCut.Deaf deaf && deaf.any()) {
+            if (completed.value() instanceof OneWayCut.Deaf routers && routers.any()) {
                 return new Sightings(
                         managers,
                         proven,
-                        answer.asked(),
-                        heardDeafRouter || !deaf.heard().isEmpty());
+                        completed.asked(),
+                        heardDeafRouter || !routers.heard().isEmpty());
             }
         }
         return this;
     }
 
-    private Sightings probed(Endpoint manager, Probe probe, Moment at, World world) {
+    private Sightings withProbe(Endpoint manager, Probe probe, Moment at, World world) {
         Route detour = probe.detour();
         if (SuspectedLoss.hasUndoubtedLeader(world)) {
-            return detour == null || probe.direct() != Reach.ANSWERS
-                    ? this
-                    : new Sightings(
-                            managers,
-                            Stream.concat(proven.stream(), Stream.of(detour)).collect(Collectors.toUnmodifiableSet()),
-                            cut,
-                            heardDeafRouter);
+            if (detour == null || probe.direct() != Reach.ANSWERS) {
+                return this;
+            }
+            Set<Route> detours =
+                    Stream.concat(proven.stream(), Stream.of(detour)).collect(Collectors.toUnmodifiableSet());
+            return new Sightings(managers, detours, cut, heardDeafRouter);
         }
-        // A witness proves only that the Swarm's interface works. Silence over a bridge or a VPN proves nothing.
-        boolean unproven = detour != null && !proven.contains(detour);
+        // Only the Swarm's interface is known to work. A failed probe over an untested bridge or VPN proves nothing.
+        boolean overUnprovenDetour = detour != null && !proven.contains(detour);
         Map<Endpoint, Sighting> next = new HashMap<>(managers);
-        next.put(manager, managers.getOrDefault(manager, Sighting.NEVER).after(probe, unproven, at));
+        next.put(manager, managers.getOrDefault(manager, Sighting.NEVER).after(probe, overUnprovenDetour, at));
         return new Sightings(Collections.unmodifiableMap(next), proven, cut, heardDeafRouter);
     }
 }

@@ -7,34 +7,35 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * When each node last answered, and each service was last reported running, since the leader was lost. One lost packet must not start
- * a force.
+ * Records, while the Swarm has no leader, when each node was last reachable and each service was last reported
+ * running. This debounces the probes: one lost packet must not make a service appear down and so trigger a heal.
  *
- * @param last by the id of the node or service
+ * @param last the time of the latest sign of life, by node id or service id
  */
 public record SignsOfLife(Map<String, Moment> last) {
 
     static final SignsOfLife NONE = new SignsOfLife(Map.of());
 
-    /** {@return whether there was one within {@code hold}} */
+    /** Returns whether the node or service has shown a sign of life within {@code swarm.heal.hold}. */
     public boolean has(String id, World world) {
-        Moment seen = last.get(id);
-        return seen != null && seen.isWithin(world.settings().heal().hold(), world.now());
+        Moment seenAt = last.get(id);
+        return seenAt != null && seenAt.isWithin(world.settings().heal().hold(), world.now());
     }
 
-    SignsOfLife after(Observation seen, World world) {
+    SignsOfLife after(Observation observation, World world) {
         if (SuspectedLoss.hasUndoubtedLeader(world)) {
             return NONE;
         }
-        return seen.answerTo(new Question.LivingNodes())
-                .map(answer -> with(answer.value(), world))
+        return observation
+                .answerTo(new Question.LivingNodes())
+                .map(completed -> refresh(completed.value(), world))
                 .orElse(this);
     }
 
-    private SignsOfLife with(Set<String> nodes, World world) {
+    private SignsOfLife refresh(Set<String> reachableNodeIds, World world) {
         Map<String, Moment> next = new HashMap<>(last);
         next.keySet().removeIf(id -> !has(id, world));
-        nodes.forEach(id -> next.put(id, world.now()));
+        reachableNodeIds.forEach(id -> next.put(id, world.now()));
         for (AgentReport report : world.heard(Hosts.PRESENT)) {
             if (report.runningServices() != null) {
                 report.runningServices().forEach(id -> next.put(id, world.now()));

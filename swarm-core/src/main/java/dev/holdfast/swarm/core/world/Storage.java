@@ -1,9 +1,10 @@
 package dev.holdfast.swarm.core.world;
 
 /**
- * The condition of the state folder.
+ * The health of the agent's state folder. The agent executes no action that it cannot record in the journal
+ * there.
  *
- * @param detail the folder and its error, for people only
+ * @param detail the path and the error, for display only
  */
 public record Storage(State state, String detail) {
 
@@ -12,9 +13,9 @@ public record Storage(State state, String detail) {
     /** Whether the journal can be written. */
     public enum State {
         WELL,
-        /** The disk is full. The journal lives on its reserve. */
+        /** The disk is full, but the journal can still use space that was reserved in advance. */
         ON_RESERVE,
-        /** It can't be read or written, so nothing is done. */
+        /** The journal cannot be read or written, so all actions are refused. */
         UNUSABLE
     }
 }

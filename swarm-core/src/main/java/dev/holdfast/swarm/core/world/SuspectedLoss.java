@@ -11,65 +11,74 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * So many managers' agents have just fallen silent that the quorum is probably lost. Docker needs up to half a minute to notice that, and
- * the checks for a force run meanwhile.
+ * An early sign that the Swarm has lost its quorum: the agents of too many managers have just stopped reporting.
+ * Docker needs up to half a minute to notice the loss, and the agent uses that time to start the checks that
+ * precede a heal.
  *
- * @param silent the managers whose agents are silent
- * @param since when the last of them was heard
+ * @param silent the managers whose agents have stopped reporting, or that have no agent and are unreachable
+ * @param since when the last of those agents last reported
  */
 public record SuspectedLoss(List<Manager> silent, Moment since) {
-    /** By then Docker answers "no leader": an election timeout of up to 20 s, and 11 s more (swarmkit, {@code lostQuorumTimeout}). */
-    private static final Duration DOCKER_NOTICES = Duration.ofSeconds(32);
-    /** If Docker still has a leader by then, only the agents are gone. */
-    private static final Duration EXPIRES = Duration.ofMinutes(1);
+    /**
+     * The time until Docker reports "no leader": an election timeout of up to 20 s, plus 11 s (swarmkit's
+     * {@code lostQuorumTimeout}).
+     */
+    private static final Duration DOCKER_DETECTION_TIME = Duration.ofSeconds(32);
+    /** If Docker still has a leader after this time, only the agents are down and the managers are fine. */
+    private static final Duration SUSPICION_TIMEOUT = Duration.ofMinutes(1);
 
     public static Optional<SuspectedLoss> of(World world) {
-        if (world.hosts().all().stream().noneMatch(host -> hasJustFallenSilent(host, world.now()))) {
+        if (world.hosts().all().stream().noneMatch(peer -> hasJustStoppedReporting(peer, world.now()))) {
             return Optional.empty();
         }
-        List<Manager> silent = new ArrayList<>();
-        List<Moment> heard = new ArrayList<>();
+        List<Manager> missing = new ArrayList<>();
+        List<Moment> lastReportTimes = new ArrayList<>();
         for (Manager manager : Manager.without(world.managers(), world.nodeId())) {
             Optional<Hosts.Host> agent = world.hosts().of(manager);
-            if (agent.map(host -> !host.heard().isWithin(Hosts.PRESENT, world.now()))
-                    .orElse(!manager.isReached())) {
-                silent.add(manager);
-                agent.filter(host -> hasJustFallenSilent(host, world.now())).ifPresent(host -> heard.add(host.heard()));
+            boolean unreachable = agent.map(peer -> !peer.heard().isWithin(Hosts.PRESENT, world.now()))
+                    .orElse(!manager.isReached());
+            if (unreachable) {
+                missing.add(manager);
+                agent.filter(peer -> hasJustStoppedReporting(peer, world.now()))
+                        .ifPresent(peer -> lastReportTimes.add(peer.heard()));
             }
         }
-        boolean lost = !heard.isEmpty()
+        boolean quorumLost = !lastReportTimes.isEmpty()
                 && world.ownManager().isPresent()
-                && !Quorum.of(world.managers(), manager -> !silent.contains(manager))
+                && !Quorum.of(world.managers(), manager -> !missing.contains(manager))
                         .holds();
-        return lost ? Optional.of(new SuspectedLoss(silent, Collections.max(heard))) : Optional.empty();
+        return quorumLost
+                ? Optional.of(new SuspectedLoss(missing, Collections.max(lastReportTimes)))
+                : Optional.empty();
     }
 
-    private static boolean hasJustFallenSilent(Hosts.Host host, Moment now) {
-        return host.left() == null
-                && !host.heard().isWithin(Hosts.PRESENT, now)
-                && host.heard().isWithin(EXPIRES, now);
+    private static boolean hasJustStoppedReporting(Hosts.Host peer, Moment now) {
+        return peer.left() == null
+                && !peer.heard().isWithin(Hosts.PRESENT, now)
+                && peer.heard().isWithin(SUSPICION_TIMEOUT, now);
     }
 
-    /** {@return whether Docker reports a leader, and nothing suggests that it is gone} */
+    /** Returns whether Docker reports a leader and no loss of the quorum is suspected. */
     static boolean hasUndoubtedLeader(World world) {
         return world.hasLeader() && of(world).isEmpty();
     }
 
     /**
-     * {@return until when no request should go to the control plane} One that arrives before Docker has noticed the loss blocks for 20 s,
-     * never gets the answer "no leader", and holds up a force.
+     * Returns the time until which requests to Swarm's control plane should be deferred, if any. A request that
+     * arrives before Docker has noticed the loss blocks for 20 s, never returns "no leader", and so delays the heal.
      */
     public static Optional<Moment> deferRequestsUntil(World world) {
-        return of(world).filter(loss -> loss.isUndecided(world)).map(loss -> loss.since.plus(DOCKER_NOTICES));
+        return of(world).filter(loss -> loss.isUndecided(world)).map(loss -> loss.since.plus(DOCKER_DETECTION_TIME));
     }
 
+    /** Returns whether neither Docker nor a probe has confirmed or refuted the suspicion yet. */
     private boolean isUndecided(World world) {
         Moment daemonChanged = world.answers().changes().get(Question.Change.ENGINE);
-        return (world.hasLeader() || world.engine().is(SwarmState.ELECTING))
-                && (daemonChanged == null || daemonChanged.isBefore(since))
-                && Manager.endpoints(silent)
-                        .noneMatch(manager -> world.answer(new Question.Probe(manager))
-                                .filter(Sightings.Probe::answers)
-                                .isPresent());
+        boolean dockerUnaware = world.hasLeader() || world.engine().is(SwarmState.ELECTING);
+        boolean dockerRestarted = daemonChanged != null && !daemonChanged.isBefore(since);
+        boolean managerResponds = Manager.endpoints(silent)
+                .flatMap(manager -> world.answer(new Question.Probe(manager)).stream())
+                .anyMatch(Sightings.Probe::answers);
+        return dockerUnaware && !dockerRestarted && !managerResponds;
     }
 }

@@ -28,39 +28,44 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What ran where under the last leader. The engine does not tell without one.
+ * Records which services ran on which nodes when the Swarm last had a leader. Docker lists no tasks without a
+ * leader, but that is when the agent must know which services are down and where their data is. Part of the
+ * {@link Memory}.
  *
- * @param nodeId this node's id then; for another id only {@code data} still holds
- * @param nodes by id
- * @param services those that should have tasks, in the order of their names
- * @param data by the name of the service, because a volume outlasts {@code docker stack rm}
+ * @param nodeId this node's id at that time; if the id has changed since, only the data nodes are still valid
+ * @param nodes the nodes by id
+ * @param services the services that should have tasks, sorted by name
+ * @param data the nodes with local data, by service name rather than id, because volumes survive
+ *     {@code docker stack rm}
  */
 public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> services, Map<String, Homes> data) {
 
     static final TaskMap NONE = new TaskMap("", Map.of(), List.of(), Map.of());
 
     /** If a leader has not started a lost node's service in this time, a new leader won't either. */
-    private static final Duration REPLACE_TIME = Duration.ofMinutes(10);
+    private static final Duration RESCHEDULE_TIMEOUT = Duration.ofMinutes(10);
 
     /** The leader may list a node that has left as ready for this long. */
-    private static final Duration OLD_ENTRY_LINGERS = Duration.ofMinutes(1);
+    private static final Duration STALE_READY_TIME = Duration.ofMinutes(1);
 
     private static final Duration RECENT_FAILURE = Duration.ofMinutes(10);
-    private static final Set<String> STARTING = Set.of("assigned", "accepted", "preparing", "ready", "starting");
+    private static final Set<String> STARTING_STATES = Set.of("assigned", "accepted", "preparing", "ready", "starting");
     private static final int MAX_REMOVED_SERVICES = 100;
 
-    /** A node chooses its name, so it may not be fit for a constraint or a shell. */
+    /** A node chooses its own host name, so the name may be unsafe in a placement constraint or a shell command. */
     private static final Pattern HOST_NAME = Pattern.compile("\\w[\\w.-]{0,252}");
 
     /**
      * A node of the Swarm.
      *
-     * @param host its host's name, which it shares with its entries from before a rejoin; its id if that name is of no use
-     * @param address empty if unknown
-     * @param active whether it is neither drained nor paused
-     * @param listed when this agent first saw the entry
-     * @param drained when it was first seen drained
-     * @param lost since when the leader has not heard it
+     * @param host the host name, which stays the same across a rejoin; the node id if the name is unsafe or
+     *     ambiguous
+     * @param address the node's IP address
+     * @param version the version index of the node object
+     * @param active whether the node is neither drained nor paused
+     * @param listed when this agent first observed the node
+     * @param drained since when the node has been drained
+     * @param lost since when the leader has listed the node as not ready
      */
     public record Node(
             String id,
@@ -72,17 +77,20 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
             @Nullable Instant drained,
             @Nullable Instant lost) {
 
-        /** A host that joins again at a new address also has two entries, but those are not ready together for long. */
+        /**
+         * Returns whether two different hosts share a name. A host that rejoins at a new address also has two entries,
+         * but those are never both ready for long.
+         */
         private boolean isOtherHostWithSameName(Node other, Instant now) {
             // Constraints ignore case.
             if (!host.equalsIgnoreCase(other.host) || address.equals(other.address)) {
                 return false;
             }
-            Instant together = listed.equals(other.listed)
+            Instant overlapDeadline = listed.equals(other.listed)
                     ? listed
-                    : Collections.max(List.of(listed, other.listed)).plus(OLD_ENTRY_LINGERS);
-            return !now.isBefore(together)
-                    && Stream.of(lost, other.lost).allMatch(at -> at == null || at.isAfter(together));
+                    : Collections.max(List.of(listed, other.listed)).plus(STALE_READY_TIME);
+            return !now.isBefore(overlapDeadline)
+                    && Stream.of(lost, other.lost).allMatch(at -> at == null || at.isAfter(overlapDeadline));
         }
 
         private Node namedById() {
@@ -91,12 +99,12 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
     }
 
     /**
-     * Where a service ran; all by node id.
+     * Where a service ran. All sets contain node ids.
      *
-     * @param nodes where a task ran, also if that node has just been lost
-     * @param starting where a task was about to run
-     * @param eligible where it may run; null for everywhere
-     * @param reported where its data is, as the hosts that ran it last have said; {@code NONE} if they never did
+     * @param nodes the nodes where a task ran, including nodes that have just been lost
+     * @param starting the nodes where a task was about to run
+     * @param eligible the nodes that the placement constraints allow; absent if they allow every node
+     * @param reported where the service keeps its data, as reported by the hosts that last ran it
      */
     public record Service(
             SwarmService spec,
@@ -105,13 +113,16 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
             @Nullable Set<String> eligible,
             DataLocation reported) {
 
-        /** {@return whether its constraints allow a node} If it runs where they don't, one of them was misread. */
+        /**
+         * Returns whether the placement constraints allow the node. If the service already runs on a node that they seem
+         * to exclude, Holdfast has misread a constraint and treats every node as allowed.
+         */
         public boolean fits(String node) {
             return eligible == null || eligible.contains(node) || (!spec.isPinned() && !eligible.containsAll(nodes));
         }
     }
 
-    /** {@return the {@linkplain Node#host host} of a node; its id if it is not known} */
+    /** Returns the {@linkplain Node#host host name} of a node, or its id if the node is unknown. */
     public String host(String id) {
         Node node = nodes.get(id);
         return node == null ? id : node.host();
@@ -121,45 +132,51 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
         return data.getOrDefault(service.spec().name(), Homes.NONE);
     }
 
-    /** {@return whether a leader could start the service on that node} */
+    /** Returns whether a leader could start the service on the given node. */
     public boolean mayStart(Service service, String id) {
         Node node = nodes.get(id);
         return node != null && node.active() && service.fits(id);
     }
 
-    /** {@return whether the service runs, on nodes that the leader hears, and no task is about to start} */
+    /** Returns whether the service runs, only on nodes that are ready, and has no task that is still starting. */
     public boolean runs(Service service) {
         return !service.nodes().isEmpty()
                 && service.starting().isEmpty()
                 && service.nodes().stream().map(nodes::get).allMatch(node -> node != null && node.lost() == null);
     }
 
-    TaskMap after(Question<?> answered, World world) {
-        boolean polled = answered instanceof Question.Poll;
-        if (!polled && !(answered instanceof Question.Services) && !(answered instanceof Question.Containers)) {
+    TaskMap after(Question<?> completedQuery, World world) {
+        boolean isPoll = completedQuery instanceof Question.Poll;
+        if (!isPoll
+                && !(completedQuery instanceof Question.Services)
+                && !(completedQuery instanceof Question.Containers)) {
             return this;
         }
-        SwarmSnapshot seen = world.engine().withLeader().orElse(null);
+        SwarmSnapshot snapshot = world.engine().withLeader().orElse(null);
         Workload workload = world.value(new Question.Services()).orElse(null);
-        if (seen == null || seen.nodes().isEmpty() || workload == null) {
+        if (snapshot == null || snapshot.nodes().isEmpty() || workload == null) {
             return this;
         }
-        TaskMap next =
-                new TaskMap(seen.nodeId(), nodesOf(seen.nodes(), world.now().wall()), services, data);
-        if (polled && next.equals(this)) {
+        TaskMap next = new TaskMap(
+                snapshot.nodeId(), buildNodes(snapshot.nodes(), world.now().wall()), services, data);
+        if (isPoll && next.equals(this)) {
             return this;
         }
-        List<Service> wanted = next.servicesOf(workload, seen, world);
-        next = new TaskMap(next.nodeId, next.nodes, wanted, dataOf(workload, wanted, next));
+        List<Service> activeServices = next.buildServices(workload, snapshot, world);
+        next = new TaskMap(next.nodeId, next.nodes, activeServices, buildDataNodes(workload, activeServices, next));
         return next.equals(this) ? this : next;
     }
 
-    private Map<String, Node> nodesOf(List<SwarmNode> listed, Instant now) {
+    private Map<String, Node> buildNodes(List<SwarmNode> listed, Instant now) {
 
-        Map<String, Node> all = new TreeMap<>();
+        Map<String, Node> result = new TreeMap<>();
         for (SwarmNode node : listed) {
-            Optional<Node> before = Optional.ofNullable(nodes.get(node.id()));
-            all.put(
+            Optional<Node> previous = Optional.ofNullable(nodes.get(node.id()));
+            boolean isDrained = node.availability().equals("drain");
+            Instant firstListedAt = previous.map(Node::listed).orElse(now);
+            Instant drainedSince = isDrained ? previous.map(Node::drained).orElse(now) : null;
+            Instant downSince = node.isReady() ? null : previous.map(Node::lost).orElse(now);
+            result.put(
                     node.id(),
                     new Node(
                             node.id(),
@@ -167,78 +184,86 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
                             addressOf(node),
                             node.version(),
                             node.isActive(),
-                            before.map(Node::listed).orElse(now),
-                            node.availability().equals("drain")
-                                    ? before.map(Node::drained).orElse(now)
-                                    : null,
-                            node.isReady() ? null : before.map(Node::lost).orElse(now)));
+                            firstListedAt,
+                            drainedSince,
+                            downSince));
         }
-        List<Node> named = List.copyOf(all.values());
-        all.replaceAll((_, node) -> HOST_NAME.matcher(node.host()).matches()
-                        && named.stream().noneMatch(other -> node.isOtherHostWithSameName(other, now))
-                ? node
-                : node.namedById());
-        return all;
+        List<Node> allNodes = List.copyOf(result.values());
+        result.replaceAll((_, node) -> hasUsableHostName(node, allNodes, now) ? node : node.namedById());
+        return result;
     }
 
-    /** A force takes the raft address from the entries of the other managers. */
+    private static boolean hasUsableHostName(Node node, List<Node> allNodes, Instant now) {
+        return HOST_NAME.matcher(node.host()).matches()
+                && allNodes.stream().noneMatch(other -> node.isOtherHostWithSameName(other, now));
+    }
+
+    /** Keeps the known address of a node that is down: forcing a new cluster erases other managers' Raft addresses. */
     private String addressOf(SwarmNode node) {
-        Node before = nodes.get(node.id());
-        return before == null || before.address().isEmpty() || node.isReady() ? node.hostAddress() : before.address();
+        Node previous = nodes.get(node.id());
+        return previous == null || previous.address().isEmpty() || node.isReady()
+                ? node.hostAddress()
+                : previous.address();
     }
 
-    private List<Service> servicesOf(Workload workload, SwarmSnapshot seen, World world) {
-        Placements placements = Placements.of(workload, seen.nodes());
+    private List<Service> buildServices(Workload workload, SwarmSnapshot snapshot, World world) {
+        Placements placements = Placements.of(workload, snapshot.nodes());
         Map<String, Set<String>> eligible = placements.eligibleNodes();
         Map<String, Map<String, DataLocation>> reports = dataLocations(world);
-        Map<String, Service> known = new HashMap<>();
-        services.forEach(service -> known.put(service.spec().id(), service));
+        Map<String, Service> previousById = new HashMap<>();
+        services.forEach(service -> previousById.put(service.spec().id(), service));
         var tasksOf = SwarmTask.byService(workload.tasks());
-        List<Service> all = new ArrayList<>();
+        List<Service> result = new ArrayList<>();
         for (Placements.Service service : placements.services()) {
             SwarmService spec = service.spec();
-            Service before = known.get(spec.id());
+            Service previous = previousById.get(spec.id());
             Set<String> running = Set.copyOf(service.nodeIds());
             DataLocation reported = running.stream()
                     .map(node -> reports.getOrDefault(node, Map.of()).get(spec.id()))
                     .filter(Objects::nonNull)
                     .max(Comparator.naturalOrder())
-                    .orElse(before == null ? DataLocation.NONE : before.reported());
-            boolean fitsHere = eligible.getOrDefault(spec.id(), nodes.keySet()).contains(nodeId)
-                    && seen.self().filter(SwarmNode::isActive).isPresent();
-            all.add(new Service(
-                    spec.brief(hasLocalData(spec, reported, fitsHere), hasFinished(tasksOf.apply(spec))),
-                    running.isEmpty()
-                                    && before != null
-                                    && hasJustLostNode(before, world.now().wall())
-                            ? before.nodes()
-                            : running,
+                    .orElse(previous == null ? DataLocation.NONE : previous.reported());
+            boolean mayStartHere =
+                    eligible.getOrDefault(spec.id(), nodes.keySet()).contains(nodeId)
+                            && snapshot.self().filter(SwarmNode::isActive).isPresent();
+            if (running.isEmpty()
+                    && previous != null
+                    && hasJustLostNode(previous, world.now().wall())) {
+                running = previous.nodes();
+            }
+            result.add(new Service(
+                    spec.brief(hasLocalData(spec, reported, mayStartHere), hasFinished(tasksOf.apply(spec))),
+                    running,
                     startingNodes(tasksOf.apply(spec)),
                     eligible.get(spec.id()),
                     reported));
         }
-        return List.copyOf(all);
+        return List.copyOf(result);
     }
 
-    /** Hosts may differ in what they mount. Data is shared if it is so where the service runs, and also here if it could start here. */
-    private static boolean hasLocalData(SwarmService spec, DataLocation reported, boolean fitsHere) {
+    /**
+     * Returns whether the service's data is tied to a host. Hosts may mount different file systems at the same path,
+     * so data counts as shared only if it is shared where the service runs, and also on this host if the service
+     * could start here.
+     */
+    private static boolean hasLocalData(SwarmService spec, DataLocation reported, boolean mayStartHere) {
         return switch (reported) {
             case NONE -> spec.localData();
-            case SHARED -> spec.localData() && fitsHere;
+            case SHARED -> spec.localData() && mayStartHere;
             case LOCAL -> spec.localData() || spec.template().sharedData();
         };
     }
 
-    /** Swarm does not replace the last task of a set-up step that has completed, so it can't move. */
-    private static boolean hasFinished(List<SwarmTask> own) {
-        return own.stream().noneMatch(SwarmTask::isWanted)
-                && own.stream()
+    /** Returns whether the service is a one-off job that has completed. Swarm never reschedules such a service. */
+    private static boolean hasFinished(List<SwarmTask> tasks) {
+        return tasks.stream().noneMatch(SwarmTask::isWanted)
+                && tasks.stream()
                         .max(Comparator.comparing(SwarmTask::at))
                         .filter(last -> last.state().equals("complete"))
                         .isPresent();
     }
 
-    /** {@return by node id and service id, where the running containers keep their data} */
+    /** Returns where the running containers keep their data, by node id and then by service id. */
     private Map<String, Map<String, DataLocation>> dataLocations(World world) {
         Map<String, Map<String, DataLocation>> byNode = new HashMap<>();
         for (AgentReport report : world.heard(Hosts.PRESENT)) {
@@ -246,51 +271,60 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
                 byNode.put(report.nodeId(), report.dataLocations());
             }
         }
-        world.value(new Question.Containers()).ifPresent(here -> byNode.put(nodeId, TaskContainer.dataByService(here)));
+        world.value(new Question.Containers())
+                .ifPresent(containers -> byNode.put(nodeId, TaskContainer.dataByService(containers)));
         return byNode;
     }
 
-    /** A leader would not help a service that stopped on healthy hosts, or whose hosts were removed. */
+    /**
+     * Returns whether one of the service's nodes went down recently. Only then could a new leader bring the service
+     * back; it would not help a service that stopped on healthy nodes or whose nodes were removed.
+     */
     private boolean hasJustLostNode(Service service, Instant now) {
         return service.nodes().stream()
                 .map(nodes::get)
                 .anyMatch(node -> node != null
                         && node.lost() != null
-                        && now.isBefore(node.lost().plus(REPLACE_TIME)));
+                        && now.isBefore(node.lost().plus(RESCHEDULE_TIMEOUT)));
     }
 
-    /** A service that has just failed may never get further, so its start is no reason to force. */
-    private static Set<String> startingNodes(List<SwarmTask> own) {
+    /** Returns the nodes with a starting task. A service that failed recently has none, as it may never come up. */
+    private static Set<String> startingNodes(List<SwarmTask> tasks) {
         Instant latest =
-                own.stream().map(SwarmTask::at).reduce(Instant.EPOCH, BinaryOperator.maxBy(Instant::compareTo));
-        return own.stream().anyMatch(task -> task.hasFailedSince(latest.minus(RECENT_FAILURE)))
-                ? Set.of()
-                : own.stream()
-                        .filter(task -> task.desired().equals("running") && STARTING.contains(task.state()))
-                        .map(SwarmTask::nodeId)
-                        .collect(Collectors.toSet());
+                tasks.stream().map(SwarmTask::at).reduce(Instant.EPOCH, BinaryOperator.maxBy(Instant::compareTo));
+        if (tasks.stream().anyMatch(task -> task.hasFailedSince(latest.minus(RECENT_FAILURE)))) {
+            return Set.of();
+        }
+        return tasks.stream()
+                .filter(task -> task.desired().equals("running") && STARTING_STATES.contains(task.state()))
+                .map(SwarmTask::nodeId)
+                .collect(Collectors.toSet());
     }
 
-    private Map<String, Homes> dataOf(Workload workload, List<Service> wanted, TaskMap next) {
-        Map<String, Boolean> local = new HashMap<>();
-        wanted.forEach(service -> local.put(service.spec().id(), service.spec().localData()));
-        Map<String, String> renamed = new HashMap<>();
+    /** Updates the data nodes of each replicated service with local data, and retains those of removed services. */
+    private Map<String, Homes> buildDataNodes(Workload workload, List<Service> activeServices, TaskMap next) {
+        Map<String, Boolean> hasLocalDataById = new HashMap<>();
+        activeServices.forEach(service ->
+                hasLocalDataById.put(service.spec().id(), service.spec().localData()));
+        Map<String, String> newHostNames = new HashMap<>();
         nodes.values().stream()
                 .filter(node -> next.nodes.containsKey(node.id()))
                 .sorted(Comparator.comparing(Node::listed))
-                .forEach(node -> renamed.putIfAbsent(node.host(), next.host(node.id())));
+                .forEach(node -> newHostNames.putIfAbsent(node.host(), next.host(node.id())));
         var tasksOf = SwarmTask.byService(workload.tasks().stream()
                 .filter(task -> next.nodes.containsKey(task.nodeId()))
                 .toList());
         Map<String, Homes> removed = new TreeMap<>(data);
-        Map<String, Homes> all = new TreeMap<>();
+        Map<String, Homes> result = new TreeMap<>();
         for (SwarmService spec : workload.services()) {
-            Homes before = Objects.requireNonNullElse(removed.remove(spec.name()), Homes.NONE);
-            if (local.getOrDefault(spec.id(), spec.localData()) && spec.replicas() >= 0) {
-                all.put(spec.name(), before.renamed(renamed).after(spec, tasksOf.apply(spec), next::host));
+            Homes previous = Objects.requireNonNullElse(removed.remove(spec.name()), Homes.NONE);
+            if (hasLocalDataById.getOrDefault(spec.id(), spec.localData()) && spec.replicas() >= 0) {
+                result.put(spec.name(), previous.renamed(newHostNames).after(spec, tasksOf.apply(spec), next::host));
             }
         }
-        removed.entrySet().stream().limit(MAX_REMOVED_SERVICES).forEach(old -> all.put(old.getKey(), old.getValue()));
-        return all;
+        removed.entrySet().stream()
+                .limit(MAX_REMOVED_SERVICES)
+                .forEach(entry -> result.put(entry.getKey(), entry.getValue()));
+        return result;
     }
 }

@@ -9,10 +9,20 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * For how long things have been as they are. All of it starts anew with the agent.
+ * The part of the {@link World} that is accumulated from observations and lost when the agent restarts. Most of
+ * it measures how long a condition has held. Its counterpart on disk is {@link Memory}.
  *
- * @param wishes what the rules want, and since when without a break
- * @param refusals why rules do nothing about a fault, and since when
+ * @param started when the agent started
+ * @param waiting how long the Swarm has been without a leader
+ * @param sightings the results of probing the other managers
+ * @param order the phase of a running {@code holdfast heal now}
+ * @param wishes the actions that the rules propose, and since when without interruption
+ * @param refusals the reasons why rules refuse to act, and since when
+ * @param following how well this host can serve its virtual addresses
+ * @param signs when nodes and services were last known to be alive
+ * @param nodes how long each node has had its health and membership
+ * @param calm how long the nodes and services have been unchanged
+ * @param partition whether this manager may be on the wrong side of a network partition
  */
 public record Timers(
         Moment started,
@@ -27,10 +37,10 @@ public record Timers(
         Calm calm,
         Partition partition) {
 
-    static Timers start(Moment now, Memory memory) {
+    static Timers start(Moment now, Memory persistentState) {
         return new Timers(
                 now,
-                Waiting.start(now),
+                Waiting.initial(now),
                 Sightings.NONE,
                 Order.NONE,
                 List.of(),
@@ -39,46 +49,48 @@ public record Timers(
                 SignsOfLife.NONE,
                 NodeTimers.start(now),
                 Calm.start(now),
-                Partition.start(memory.partition(), now));
+                Partition.start(persistentState.partition(), now));
     }
 
-    /** {@return since when a rule has wanted this; {@code now} if it is new} */
+    /** Returns since when a rule has been proposing the action, or {@code now} if the proposal is new. */
     public Moment wantedSince(Plan.Act act, Moment now) {
         return wishes.stream()
-                .filter(wish -> wish.value().sameAs(act))
+                .filter(pending -> pending.value().sameAs(act))
                 .map(Timed::since)
                 .findFirst()
                 .orElse(now);
     }
 
-    /** @param world has the observation already */
-    Timers after(Observation seen, World world) {
+    /** Returns the state after an observation. The query results in {@code world} already include it. */
+    Timers after(Observation observation, World world) {
         return new Timers(
                 started,
-                waiting.after(seen, world),
-                sightings.after(seen, world),
-                order.after(seen),
-                seen instanceof Observation.Planned planned ? wished(planned, world.now()) : wishes,
-                seen instanceof Observation.Planned planned ? refused(planned, world.now()) : refusals,
-                following.after(seen),
-                signs.after(seen, world),
-                nodes.after(seen),
-                calm.after(seen, world),
-                partition.after(seen, world));
+                waiting.after(observation, world),
+                sightings.after(observation, world),
+                order.after(observation),
+                observation instanceof Observation.Planned round ? updatePendingActions(round, world.now()) : wishes,
+                observation instanceof Observation.Planned round ? updateRefusals(round, world.now()) : refusals,
+                following.after(observation),
+                signs.after(observation, world),
+                nodes.after(observation),
+                calm.after(observation, world),
+                partition.after(observation, world));
     }
 
-    private List<Timed<Plan.Act>> wished(Observation.Planned planned, Moment now) {
-        return planned.wishes().isEmpty()
-                ? List.of()
-                : planned.wishes().stream()
-                        .map(act -> new Timed<>(act, now, now, wantedSince(act, now)))
-                        .toList();
+    private List<Timed<Plan.Act>> updatePendingActions(Observation.Planned round, Moment now) {
+        if (round.wishes().isEmpty()) {
+            return List.of();
+        }
+        return round.wishes().stream()
+                .map(act -> new Timed<>(act, now, now, wantedSince(act, now)))
+                .toList();
     }
 
-    private Map<Reason, Moment> refused(Observation.Planned planned, Moment now) {
-        return planned.refusals().equals(refusals.keySet())
-                ? refusals
-                : planned.refusals().stream()
-                        .collect(Collectors.toMap(reason -> reason, reason -> refusals.getOrDefault(reason, now)));
+    private Map<Reason, Moment> updateRefusals(Observation.Planned round, Moment now) {
+        if (round.refusals().equals(refusals.keySet())) {
+            return refusals;
+        }
+        return round.refusals().stream()
+                .collect(Collectors.toMap(reason -> reason, reason -> refusals.getOrDefault(reason, now)));
     }
 }

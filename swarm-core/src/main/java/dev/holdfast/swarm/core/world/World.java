@@ -22,7 +22,20 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** All that this agent knows at one moment. Rules, the gate and findings read nothing else. Immutable. */
+/**
+ * An immutable snapshot of everything that the healer knows. Rules, the gate and findings are pure functions of
+ * it, and {@link #after} derives the next snapshot from an {@link Observation}.
+ *
+ * @param now the time of the snapshot
+ * @param settings the configuration in effect
+ * @param role whether this host is the VRRP MASTER, and what other agents have asked it to do
+ * @param hosts the other agents and their latest reports
+ * @param answers the latest result of each query
+ * @param history the operations that this agent has executed
+ * @param engine the Swarm state of the local Docker daemon
+ * @param memory derived state that survives a restart of the agent
+ * @param timers derived state that starts afresh with the agent
+ */
 public record World(
         Moment now,
         Settings settings,
@@ -34,7 +47,7 @@ public record World(
         Memory memory,
         Timers timers) {
 
-    /** {@return the world of an agent that has just started} */
+    /** Returns the world of an agent that has just started. */
     public static World start(Moment now, Settings settings, Memory memory) {
         return new World(
                 now,
@@ -48,22 +61,23 @@ public record World(
                 Timers.start(now, memory));
     }
 
-    /** {@return the world after something has happened} This is the only place where a timer starts. */
-    public World after(Observation seen) {
-        if (engine.knowsBetter(seen)) {
+    /** Returns the world after an observation. All state changes, including the start of timers, happen here. */
+    public World after(Observation observation) {
+        if (engine.knowsBetter(observation)) {
             return this;
         }
-        Moment time = seen instanceof Observation.Tick tick ? tick.now() : now;
+        Moment time = observation instanceof Observation.Tick tick ? tick.now() : now;
         World next = new World(
                 time,
-                settings.after(seen),
-                role.after(seen, time),
-                seen instanceof Observation.Tick tick ? tick.hosts() : hosts,
-                answers.after(seen),
-                seen instanceof Observation.Recorded(History.Entry entry) ? history.with(entry) : history,
-                engine.after(seen),
+                settings.after(observation),
+                role.after(observation, time),
+                observation instanceof Observation.Tick tick ? tick.hosts() : hosts,
+                answers.after(observation),
+                observation instanceof Observation.Recorded(History.Entry entry) ? history.with(entry) : history,
+                engine.after(observation),
                 memory,
                 timers);
+        // The derived state is updated second, because it reads the components that were updated above.
         return new World(
                 time,
                 next.settings,
@@ -72,141 +86,146 @@ public record World(
                 next.answers,
                 next.history,
                 next.engine,
-                memory.after(seen, next),
-                timers.after(seen, next));
+                memory.after(observation, next),
+                timers.after(observation, next));
     }
 
-    /** {@return how this host's addresses follow services} */
+    /** Returns how well this host can serve its virtual addresses. */
     public Following following() {
         return timers.following();
     }
 
-    /** {@return the latest answer; empty until the first one arrives} */
-    public <T> Optional<T> answer(Question<T> question) {
-        return answers.to(question).map(Timed::value);
+    /** Returns the latest result of the query, or empty if none has arrived yet. */
+    public <T> Optional<T> answer(Question<T> query) {
+        return answers.to(query).map(Timed::value);
     }
 
-    /** {@return the engine's latest answer; empty also if it has failed} */
-    public <T> Optional<T> value(Question<ApiReply<T>> question) {
-        return answer(question).orElse(null) instanceof ApiReply.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
+    /** Returns the value from the latest Docker API reply, or empty if there is no reply or the call failed. */
+    public <T> Optional<T> value(Question<ApiReply<T>> query) {
+        return answer(query).orElse(null) instanceof ApiReply.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
     }
 
-    /** {@return whether each has an answer, of any age} */
-    public boolean knows(List<Need> needs) {
-        return needs.isEmpty()
-                || needs.stream().allMatch(need -> answer(need.question()).isPresent());
+    /** Returns whether every requested query has a result, however old. */
+    public boolean knows(List<Need> requests) {
+        return requests.isEmpty()
+                || requests.stream()
+                        .allMatch(request -> answer(request.question()).isPresent());
     }
 
     public boolean hasLeader() {
         return engine.is(SwarmState.HAS_LEADER);
     }
 
-    /** {@return the leader's list; empty without a leader} */
+    /** Returns the Swarm's nodes, or an empty list without a leader. */
     public List<SwarmNode> nodes() {
         return engine.withLeader().map(SwarmSnapshot::nodes).orElse(List.of());
     }
 
-    /** {@return one of {@link #nodes}} */
+    /** Returns the node with the given id among {@link #nodes}. */
     public Optional<SwarmNode> node(String id) {
-        return engine.withLeader().flatMap(seen -> seen.node(id));
+        return engine.withLeader().flatMap(snapshot -> snapshot.node(id));
     }
 
-    /** {@return the services and their tasks, while there is a leader that has listed them} */
+    /** Returns the services and their tasks, if there is a leader and they have been listed. */
     public Optional<Workload> workload() {
         return hasLeader() ? value(new Question.Services()) : Optional.empty();
     }
 
-    /** {@return this host's containers of services; none also if the engine has not listed them} */
+    /** Returns the service containers on this host, or an empty list if Docker has not listed them. */
     public List<TaskContainer> containers() {
         return value(new Question.Containers()).orElse(List.of());
     }
 
-    /** {@return how new this node's copy of the cluster is} */
+    /** Returns the version of this node's Raft state. */
     public StateVersion version() {
         return memory.copy().version();
     }
 
-    /** {@return whether the gate would hold that call back for its limit} A rule with several subjects picks one by this. */
-    public boolean isOverLimit(Call call) {
-        return history.overLimit(call, now) != null;
+    /** Returns whether the rate limit or a backoff blocks the operation, so that a rule can prefer another one. */
+    public boolean isOverLimit(Call operation) {
+        return history.overLimit(operation, now) != null;
     }
 
-    /** {@return this node's id; the last known one while the engine is down or broken; empty if there is none} */
+    /** Returns this node's id, if it has one. While Docker is down or broken, returns the last known id. */
     public String nodeId() {
-        SwarmSnapshot seen = engine.snapshot();
-        if (seen == null) {
+        SwarmSnapshot snapshot = engine.snapshot();
+        if (snapshot == null) {
             return "";
         }
-        return seen.nodeId().isEmpty() && SwarmState.isOutOfOrder(seen.state())
-                ? memory.known().nodeId()
-                : seen.nodeId();
+        boolean idUnavailable = snapshot.nodeId().isEmpty() && SwarmState.isOutOfOrder(snapshot.state());
+        return idUnavailable ? memory.known().nodeId() : snapshot.nodeId();
     }
 
-    /** {@return what the last leader said of this node's Swarm; null if there never was one} */
+    /** Returns the cluster's id and settings from when this node last had a leader, if it ever had one. */
     public @Nullable ClusterFacts cluster() {
         return memory.known().nodeId().equals(nodeId()) ? memory.known().cluster() : null;
     }
 
-    /** {@return the id of {@link #cluster}; empty if it is not known} */
+    /** Returns the id of the {@link #cluster}, if known. */
     public String clusterId() {
         ClusterFacts cluster = cluster();
         return cluster == null ? "" : cluster.id();
     }
 
-    /** {@return the leader's list of managers, else the last leader's, else the engine's own} */
+    /** Returns the managers as listed by the current leader, else by the last leader, else by the local daemon. */
     public List<Manager> managers() {
-        SwarmSnapshot seen = engine.snapshot();
+        SwarmSnapshot snapshot = engine.snapshot();
         List<Manager> known = memory.known().managersFor(nodeId());
-        return seen != null && (seen.state() == SwarmState.HAS_LEADER || known.isEmpty()) ? seen.managers() : known;
+        return snapshot != null && (snapshot.state() == SwarmState.HAS_LEADER || known.isEmpty())
+                ? snapshot.managers()
+                : known;
     }
 
-    /** {@return this node among {@link #managers}} */
+    /** Returns this node's entry in {@link #managers}. */
     public Optional<Manager> ownManager() {
-        return managers().stream().filter(one -> one.id().equals(nodeId())).findFirst();
+        return managers().stream()
+                .filter(manager -> manager.id().equals(nodeId()))
+                .findFirst();
     }
 
-    /** {@return the other managers, by both sources} */
+    /** Returns the other managers, according to both the last leader and the local daemon. */
     public RaftMembership membership() {
-        SwarmSnapshot seen = engine.snapshot();
-        return seen == null || seen.nodeId().isEmpty()
-                ? RaftMembership.UNKNOWN
-                : RaftMembership.of(seen.nodeId(), memory.known().managersFor(seen.nodeId()), seen.managers());
+        SwarmSnapshot snapshot = engine.snapshot();
+        if (snapshot == null || snapshot.nodeId().isEmpty()) {
+            return RaftMembership.UNKNOWN;
+        }
+        return RaftMembership.of(snapshot.nodeId(), memory.known().managersFor(snapshot.nodeId()), snapshot.managers());
     }
 
-    /** {@return whether that agent runs at the address of another manager of this Swarm} Any agent can claim to be one. */
+    /** Returns whether the agent runs at the address of another manager. An agent's own claim is not trusted. */
     public boolean isManagerAgent(String agent) {
         return Manager.endpoints(membership().others()).map(hosts::agentAt).anyMatch(agent::equals);
     }
 
-    /** {@return whether an agent's node belongs to this node's cluster} */
+    /** Returns whether the reporting agent's node belongs to this node's cluster. */
     public boolean isSameCluster(AgentReport report) {
-        String own = clusterId().isEmpty() ? memory.copy().clusterId() : clusterId();
-        return (!own.isEmpty() && own.equals(report.clusterId())) || isOtherManager(report.nodeId());
+        String ownClusterId = clusterId().isEmpty() ? memory.copy().clusterId() : clusterId();
+        return (!ownClusterId.isEmpty() && ownClusterId.equals(report.clusterId())) || isOtherManager(report.nodeId());
     }
 
-    /** Whether {@link #membership} has it, without building that for each report. */
+    /** Returns whether {@link #membership} contains the node, without the cost of building it. */
     private boolean isOtherManager(String id) {
-        SwarmSnapshot seen = engine.snapshot();
-        return seen != null
-                && !seen.nodeId().isEmpty()
-                && !seen.nodeId().equals(id)
-                && Stream.concat(memory.known().managersFor(seen.nodeId()).stream(), seen.managers().stream())
+        SwarmSnapshot snapshot = engine.snapshot();
+        return snapshot != null
+                && !snapshot.nodeId().isEmpty()
+                && !snapshot.nodeId().equals(id)
+                && Stream.concat(memory.known().managersFor(snapshot.nodeId()).stream(), snapshot.managers().stream())
                         .anyMatch(manager -> manager.id().equals(id));
     }
 
-    /** {@return the reports that are younger than {@code age}, also of agents outside of this cluster} */
-    public List<AgentReport> heard(Duration age) {
-        return hosts.heardWithin(age, now);
+    /** Returns the reports younger than {@code maxAge} from all peers, including peers outside this cluster. */
+    public List<AgentReport> heard(Duration maxAge) {
+        return hosts.heardWithin(maxAge, now);
     }
 
-    /** {@return the reports of this cluster's agents that are younger than {@code age}} */
-    public List<AgentReport> agents(Duration age) {
-        List<AgentReport> reports = new ArrayList<>(heard(age));
+    /** Returns the reports younger than {@code maxAge} from the peers in this node's cluster. */
+    public List<AgentReport> agents(Duration maxAge) {
+        List<AgentReport> reports = new ArrayList<>(heard(maxAge));
         reports.removeIf(report -> !isSameCluster(report));
         return reports;
     }
 
-    /** {@return this world as it would go on if that were lost now, and the quorum with it} */
+    /** Starts a simulation of what would happen if the given hosts, and with them the quorum, were lost now. */
     public Rehearsal without(Loss loss) {
         return Rehearsal.begin(this, loss);
     }

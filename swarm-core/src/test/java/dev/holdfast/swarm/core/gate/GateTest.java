@@ -33,42 +33,53 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each row is stopped by one check, and passes without it. */
+/**
+ * Tests each check of the {@link Gate}. Every case starts on manager m1 of a healthy Swarm with three managers,
+ * and sets up a situation in which exactly one check blocks the proposed action.
+ */
 class GateTest {
 
-    private static final Plan.Act RESTART = wish(new Call.RestartEngine(Set.of(), List.of()));
-    private static final Plan.Act DEMOTE = wish(new Call.Demote("m3"));
-    private static final Plan.Act REMOVE = wish(new Call.Remove("m9"));
-    private static final Plan.Act PATIENT = wish(new Call.Remove("after a minute"));
+    private static final Plan.Act RESTART = propose(new Call.RestartEngine(Set.of(), List.of()));
+    private static final Plan.Act DEMOTE = propose(new Call.Demote("m3"));
+    private static final Plan.Act REMOVE = propose(new Call.Remove("m9"));
+    private static final Plan.Act WITH_GRACE_PERIOD = propose(new Call.Remove("after a minute"));
 
-    private static final Plan.Act ASKS = wish(new Call.Remove("with consent"));
+    private static final Plan.Act NEEDS_CONSENT = propose(new Call.Remove("with consent"));
 
-    record Row(String name, Check check, Plan.Act wish, String expected, UnaryOperator<Scene> story) {
+    /**
+     * A situation in which {@code check} blocks the proposal.
+     *
+     * @param expected the kind and reason of the resulting plan, as they appear in the log
+     */
+    record Row(String name, Check check, Plan.Act proposal, String expected, UnaryOperator<Scene> setup) {
         @Override
         public String toString() {
             return check + ": " + name;
         }
     }
 
-    private record Wants(Plan.Act wish) implements Rule {
+    /** A rule that always proposes the same action. */
+    private record FixedRule(Plan.Act proposal) implements Rule {
         @Override
         public Optional<Question<Optional<Plan>>> consent(Plan.Act act, World world) {
-            return act.equals(ASKS) ? Optional.of(new Question.WayBack(null, List.of(), List.of())) : Optional.empty();
+            return act.equals(NEEDS_CONSENT)
+                    ? Optional.of(new Question.WayBack(null, List.of(), List.of()))
+                    : Optional.empty();
         }
 
         @Override
         public Plan decide(World world) {
-            return wish;
+            return proposal;
         }
 
         @Override
         public Duration grace(Plan.Act act, World world) {
-            return act.equals(PATIENT) ? Duration.ofMinutes(1) : Duration.ZERO;
+            return act.equals(WITH_GRACE_PERIOD) ? Duration.ofMinutes(1) : Duration.ZERO;
         }
     }
 
-    private static Plan.Act wish(Call call) {
-        return new Plan.Act(call, Reason.OVERLAY_SPLIT, "");
+    private static Plan.Act propose(Call operation) {
+        return new Plan.Act(operation, Reason.OVERLAY_SPLIT, "");
     }
 
     private static Scene healthy() {
@@ -80,120 +91,142 @@ class GateTest {
                 .pass(1);
     }
 
-    /** The restart is in the journal, and the agent on m3 was just asked. */
-    private static Scene atLastLook(Scene scene, AgentReport third) {
-        return scene.did(RESTART, Result.RUNNING)
+    /** Sets up the executor's final check of a restart, in which m3's agent has replied with the given report. */
+    private static Scene atFinalCheck(Scene builder, AgentReport reportOfM3) {
+        return builder.did(RESTART, Result.RUNNING)
                 .fact(new Question.Report("a2"), Optional.of(report(2, SwarmState.HAS_LEADER, null)))
-                .fact(new Question.Report("a3"), Optional.ofNullable(third));
+                .fact(new Question.Report("a3"), Optional.ofNullable(reportOfM3));
     }
 
     static Stream<Row> rows() {
+        return Stream.of(preconditionCases(), freshnessCases(), quorumCases(), dataAndCoordinationCases())
+                .flatMap(cases -> cases);
+    }
+
+    private static Stream<Row> preconditionCases() {
         return Stream.of(
-                new Row("a new wish", Check.GRACE, PATIENT, "wait grace", scene -> scene),
                 new Row(
-                        "rejoin off",
+                        "waits during the grace period",
+                        Check.GRACE,
+                        WITH_GRACE_PERIOD,
+                        "wait grace",
+                        builder -> builder),
+                new Row(
+                        "refuses to rejoin when rejoining is disabled",
                         Check.SWITCH,
-                        wish(new Call.AbortJoin()),
+                        propose(new Call.AbortJoin()),
                         "refuse rejoin-off",
-                        scene -> scene.rejoin(RejoinMode.OFF)),
+                        builder -> builder.rejoin(RejoinMode.OFF)),
                 new Row(
-                        "used up before a restart",
+                        "counts attempts from before an agent restart",
                         Check.LIMIT,
                         REMOVE,
                         "refuse limit-reached",
-                        scene -> scene.did(REMOVE, Result.SUCCESS)
+                        builder -> builder.did(REMOVE, Result.SUCCESS)
                                 .did(REMOVE, Result.UNKNOWN)
                                 .did(REMOVE, Result.FAILURE)
                                 .restart()
                                 .pass(3500)),
                 new Row(
-                        "the second failure",
+                        "doubles the backoff after the second failure",
                         Check.LIMIT,
                         REMOVE,
                         "wait backoff",
-                        scene -> scene.did(REMOVE, Result.FAILURE)
+                        builder -> builder.did(REMOVE, Result.FAILURE)
                                 .did(REMOVE, Result.FAILURE)
                                 .pass(59)),
                 new Row(
-                        "just cancelled",
+                        "backs off after a cancellation",
                         Check.LIMIT,
                         REMOVE,
                         "wait backoff",
-                        scene -> scene.did(REMOVE, Result.CANCELLED).pass(9)),
+                        builder -> builder.did(REMOVE, Result.CANCELLED).pass(9)),
                 new Row(
-                        "a read-only folder",
+                        "refuses when the journal is not writable",
                         Check.JOURNAL,
                         REMOVE,
                         "refuse state-not-saved",
-                        scene -> scene.fact(new Question.Disk(), new Storage(Storage.State.UNUSABLE, ""))),
+                        builder -> builder.fact(new Question.Disk(), new Storage(Storage.State.UNUSABLE, ""))));
+    }
+
+    private static Stream<Row> freshnessCases() {
+        return Stream.of(
                 new Row(
-                        "the engine hangs",
+                        "waits while Docker hangs",
                         Check.FRESH,
                         REMOVE,
                         "wait stale-evidence",
-                        scene -> scene.tick(Duration.ofSeconds(30))),
+                        builder -> builder.tick(Duration.ofSeconds(30))),
                 new Row(
-                        "older than the last action",
+                        "waits for a poll newer than the last action",
                         Check.FRESH,
                         REMOVE,
                         "wait stale-evidence",
-                        scene -> scene.tick(Duration.ofMillis(1)).did(DEMOTE, Result.SUCCESS)),
+                        builder -> builder.tick(Duration.ofMillis(1)).did(DEMOTE, Result.SUCCESS)),
                 new Row(
-                        "a slow last look",
+                        "waits when the final check was slow",
                         Check.FRESH,
                         REMOVE,
                         "wait stale-evidence",
-                        scene -> scene.did(REMOVE, Result.RUNNING).tick(Duration.ofSeconds(7))),
-                new Row("a suspended host", Check.FRESH, REMOVE, "wait stale-evidence", scene -> {
-                    Moment now = scene.world().now();
-                    return scene.tell(new Observation.Tick(
+                        builder -> builder.did(REMOVE, Result.RUNNING).tick(Duration.ofSeconds(7))),
+                new Row("waits after a suspend", Check.FRESH, REMOVE, "wait stale-evidence", builder -> {
+                    Moment now = builder.world().now();
+                    return builder.tell(new Observation.Tick(
                             new Moment(now.nanos(), now.wall().plusSeconds(60)),
-                            scene.world().hosts()));
-                }),
+                            builder.world().hosts()));
+                }));
+    }
+
+    private static Stream<Row> quorumCases() {
+        return Stream.of(
                 new Row(
-                        "one of three is lost",
+                        "refuses a restart when one of three managers is down",
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        scene -> scene.leader(manager(1, true), manager(2, true), manager(3, false))),
+                        builder -> builder.leader(manager(1, true), manager(2, true), manager(3, false))),
                 new Row(
-                        "one of two",
+                        "refuses a restart with only two managers",
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        scene -> scene.leader(manager(1, true), manager(2, true))),
+                        builder -> builder.leader(manager(1, true), manager(2, true))),
                 new Row(
-                        "the leader has not noticed a loss",
+                        "refuses a restart when only a peer reports its Docker down",
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        scene -> scene.hears(report(3, SwarmState.DOCKER_DOWN, null))),
+                        builder -> builder.hears(report(3, SwarmState.DOCKER_DOWN, null))),
                 new Row(
-                        "an agent is silent",
+                        "refuses a restart when a peer has stopped reporting",
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        scene -> scene.silent("a3").pass(6)),
+                        builder -> builder.silent("a3").pass(6)),
                 new Row(
-                        "it is silent at the last look",
+                        "refuses a restart when a peer misses the final check",
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        scene -> atLastLook(scene, null)),
+                        builder -> atFinalCheck(builder, null)),
                 new Row(
-                        "a demotion takes a needed vote",
+                        "refuses to demote a manager that the quorum needs",
                         Check.QUORUM,
                         DEMOTE,
                         "refuse would-lose-quorum",
-                        scene -> scene.leader(manager(1, true), manager(2, false), manager(3, true))),
+                        builder -> builder.leader(manager(1, true), manager(2, false), manager(3, true))),
                 new Row(
-                        "an election",
+                        "refuses to demote during an election",
                         Check.QUORUM,
                         DEMOTE,
                         "refuse no-leader",
-                        scene -> scene.engine(SwarmState.ELECTING)),
+                        builder -> builder.engine(SwarmState.ELECTING)));
+    }
+
+    private static Stream<Row> dataAndCoordinationCases() {
+        return Stream.of(
                 new Row(
-                        "what runs here is unknown",
+                        "refuses a restart when the services cannot be listed",
                         Check.DATA,
                         RESTART,
                         "refuse data-unknown",
@@ -202,73 +235,73 @@ class GateTest {
                                 .fact(new Question.Services(), new ApiReply.Refused<>(500, ""))
                                 .pass(1)),
                 new Row(
-                        "another manager restarts",
+                        "waits while another manager restarts",
                         Check.TURN,
                         RESTART,
                         "wait other-host-acts",
-                        scene -> scene.hears(report(3, SwarmState.HAS_LEADER, Action.RESTART_ENGINE))),
+                        builder -> builder.hears(report(3, SwarmState.HAS_LEADER, Action.RESTART_ENGINE))),
                 new Row(
-                        "it began in the same second",
+                        "waits when the final check reveals a simultaneous restart",
                         Check.TURN,
                         RESTART,
                         "wait other-host-acts",
-                        scene -> atLastLook(scene, report(3, SwarmState.HAS_LEADER, Action.RESTART_ENGINE))),
+                        builder -> atFinalCheck(builder, report(3, SwarmState.HAS_LEADER, Action.RESTART_ENGINE))),
                 new Row(
-                        "policy observe",
+                        "only reports the action under the observe policy",
                         Check.OBSERVE,
                         REMOVE,
                         "would-remove overlay-split",
-                        scene -> scene.policy(HealMode.OBSERVE)),
+                        builder -> builder.policy(HealMode.OBSERVE)),
                 new Row(
-                        "no token",
+                        "refuses when a peer withholds consent",
                         Check.CONSENT,
-                        ASKS,
+                        NEEDS_CONSENT,
                         "refuse not-readmitted",
-                        scene -> scene.fact(
+                        builder -> builder.fact(
                                 new Question.WayBack(null, List.of(), List.of()),
                                 Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, "")))));
     }
 
     @ParameterizedTest
     @MethodSource("rows")
-    void onlyItsCheckStopsIt(Row row) {
-        World world = row.story().apply(healthy()).world();
-        Plan plan = Gate.ALL.decide(new Wants(row.wish()), world);
+    void blocksProposalOnlyWhileCheckIsEnabled(Row row) {
+        World world = row.setup().apply(healthy()).world();
+        Plan plan = Gate.ALL.decide(new FixedRule(row.proposal()), world);
         assertThat(plan.kind() + " " + plan.reasonLabel()).isEqualTo(row.expected());
 
-        Gate without = new Gate(
+        Gate withoutCheck = new Gate(
                 Stream.of(Check.values()).filter(check -> check != row.check()).toList());
-        assertThat(without.decide(new Wants(row.wish()), world)).isEqualTo(row.wish());
+        assertThat(withoutCheck.decide(new FixedRule(row.proposal()), world)).isEqualTo(row.proposal());
     }
 
     @Test
-    void everyCheckHasARow() {
+    void coversEveryCheck() {
         assertThat(rows().map(Row::check)).contains(Check.values());
     }
 
     @Test
-    void aLimitEndsAfterAnHourAndCountsEachSubject() {
-        Scene scene = healthy()
+    void appliesRateLimitPerSubjectForOneHour() {
+        Scene builder = healthy()
                 .did(REMOVE, Result.SUCCESS)
                 .did(REMOVE, Result.SUCCESS)
                 .did(REMOVE, Result.SUCCESS);
-        assertThat(Gate.ALL.decide(new Wants(wish(new Call.Remove("m8"))), scene.world()))
+        assertThat(Gate.ALL.decide(new FixedRule(propose(new Call.Remove("m8"))), builder.world()))
                 .isInstanceOf(Plan.Act.class);
-        assertThat(Gate.ALL.decide(new Wants(REMOVE), scene.pass(3600).world())).isEqualTo(REMOVE);
+        assertThat(Gate.ALL.decide(new FixedRule(REMOVE), builder.pass(3600).world()))
+                .isEqualTo(REMOVE);
     }
 
     @Test
-    void anActionIsAnnouncedFromItsJournalLineUntilTheClusterHasSettled() {
-        assertThat(OwnReport.of(
-                                "a1",
-                                healthy().did(RESTART, Result.RUNNING).pass(90).world())
-                        .intent())
-                .isEqualTo(Action.RESTART_ENGINE);
-        assertThat(OwnReport.of("a1", healthy().did(RESTART, Result.CANCELLED).world())
-                        .intent())
-                .isNull();
+    void announcesActionFromJournalingUntilClusterHasSettled() {
+        assertThat(announcedAction(healthy().did(RESTART, Result.RUNNING).pass(90)))
+                .contains(Action.RESTART_ENGINE);
+        assertThat(announcedAction(healthy().did(RESTART, Result.CANCELLED))).isEmpty();
         Scene crashed = healthy().did(RESTART, Result.UNKNOWN).restart();
-        assertThat(OwnReport.of("a1", crashed.pass(29).world()).intent()).isEqualTo(Action.RESTART_ENGINE);
-        assertThat(OwnReport.of("a1", crashed.pass(1).world()).intent()).isNull();
+        assertThat(announcedAction(crashed.pass(29))).contains(Action.RESTART_ENGINE);
+        assertThat(announcedAction(crashed.pass(1))).isEmpty();
+    }
+
+    private static Optional<Action> announcedAction(Scene builder) {
+        return Optional.ofNullable(OwnReport.of("a1", builder.world()).intent());
     }
 }

@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/** Tests how {@link LabelledEnum} derives a label from a constant's name. */
 class LabelledEnumTest {
 
     @Test
-    void labelsAreDistinctAndLowerCase() {
+    void convertsConstantNameToKebabCase() {
         assertThat(Reason.WITNESS_SILENT.label()).isEqualTo("witness-silent");
         assertThat(Reason.HOLD.label()).isEqualTo("hold");
     }
