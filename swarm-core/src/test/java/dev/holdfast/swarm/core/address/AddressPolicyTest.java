@@ -1,5 +1,8 @@
 package dev.holdfast.swarm.core.address;
 
+import static dev.holdfast.swarm.core.world.Following.Fitness.FIT;
+import static dev.holdfast.swarm.core.world.Following.Fitness.OUTDONE;
+import static dev.holdfast.swarm.core.world.Following.Fitness.UNFIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
@@ -28,10 +31,10 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Following;
+import dev.holdfast.swarm.core.world.Following.Fitness;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import java.net.InetAddress;
-import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -43,34 +46,42 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** The manager a and the workers b and c, which hear each other. At first a holds the address. */
+/**
+ * Tests how hosts rate their {@link Fitness} to hold a virtual address. The fixture has the manager {@code a}
+ * and the workers {@code b} and {@code c}, which exchange reports and probe each other's ports every second.
+ * Initially, {@code a} holds the address, and a global service answers on ports 80 and 443 of every host.
+ */
 class AddressPolicyTest {
-    private List<String> constraints = List.of();
-
     private static final String VIP = "10.0.0.70";
+    private static final Set<Integer> ALL_PORTS = Set.of(80, 443);
+    private static final Set<Integer> NO_PORTS = Set.of();
 
     private final Node a = new Node("a", 1);
     private final Node b = new Node("b", 2);
     private final Node c = new Node("c", 3);
     private final List<Node> nodes = new ArrayList<>(List.of(a, b, c));
     private Kind kind = Kind.CONFIGURED;
+    private List<String> constraints = List.of();
 
+    /** One host with its agent's view of the cluster. */
     private final class Node {
-        final Scene scene = new Scene();
+        final Scene builder = new Scene();
         final String name;
-        Part part;
-        String open = "80 443";
-        boolean blind;
-        /** The Swarm has another network, as over a VPN. */
+        Part role;
+        Set<Integer> openPorts = ALL_PORTS;
+        boolean probesFail;
+        /** The host's address in the network of the virtual address. The Swarm itself runs over a VPN. */
         final String lanAddress;
 
         Node(String name, int number) {
             this.name = name;
             lanAddress = "10.0.0.6" + number;
-            part = number == 1 ? Part.HOLDS : Part.STANDS_BY;
-            scene.engine(new SwarmSnapshot(
+            role = number == 1 ? Part.HOLDS : Part.STANDS_BY;
+            builder.engine(new SwarmSnapshot(
                     SwarmState.WORKER,
                     "",
                     null,
@@ -82,40 +93,42 @@ class AddressPolicyTest {
                     0,
                     EngineFault.NONE,
                     SwarmSnapshot.LocalState.OTHER));
-            runs();
-            scene.sensor(question -> switch (question) {
+            setContainers();
+            builder.sensor(question -> switch (question) {
                 case Question.OpenPorts ports ->
-                    ports.hosts().stream().map(this::sees).toList();
+                    ports.hosts().stream().map(this::probe).toList();
                 case Question.Ask(String agent, PeerRequest.TasksEnd request) -> {
-                    node(agent).scene.tell(new Observation.Requested(name, request));
+                    node(agent).builder.tell(new Observation.Requested(name, request));
                     yield new PeerReply.Done("");
                 }
                 default -> null;
             });
         }
 
-        Serving.Sighting sees(Question.OpenPorts.Target host) {
-            // Over the VPN, every port answers.
-            List<String> open = nodes.stream()
+        Serving.Sighting probe(Question.OpenPorts.Target host) {
+            // All ports answer over the VPN, so probing the wrong network would hide every failure.
+            Set<Integer> openPorts = nodes.stream()
                     .filter(node -> node.lanAddress.equals(host.address()))
                     .findFirst()
-                    .map(node -> List.of(node.open.split(" ")))
-                    .orElse(List.of("80", "443"));
+                    .map(node -> node.openPorts)
+                    .orElse(ALL_PORTS);
             var ports = host.ports().stream()
-                    .collect(Collectors.partitioningBy(port -> !blind && open.contains(port.toString())));
+                    .collect(Collectors.partitioningBy(port -> !probesFail && openPorts.contains(port)));
             return new Serving.Sighting(host.address(), ports.get(true), ports.get(false));
         }
 
-        void runs(Claimant... containers) {
-            scene.fact(new Question.Claimants(), new ApiReply.Ok<>(List.of(containers)));
+        void setContainers(Claimant... containers) {
+            builder.fact(new Question.Claimants(), new ApiReply.Ok<>(List.of(containers)));
         }
 
-        Following.Standing standing() {
-            return scene.world().following().standings().get(VIP);
+        Following.Standing assessment() {
+            return builder.world().following().standings().get(VIP);
         }
 
         List<Code> findings() {
-            return AddressFindings.of(scene.world()).stream().map(Finding::code).toList();
+            return AddressFindings.of(builder.world()).stream()
+                    .map(Finding::code)
+                    .toList();
         }
     }
 
@@ -123,194 +136,206 @@ class AddressPolicyTest {
         return Map.of("a", a, "b", b, "c", c).get(name);
     }
 
-    /** {@return each host's fitness afterwards} */
-    private String pass(int seconds) {
+    /** Runs one round per second on every host, and returns the resulting fitness of a, b and c. */
+    private List<Fitness> runSeconds(int seconds) {
         for (int i = 0; i < seconds; i++) {
             for (Node node : nodes) {
-                Scene scene = node.scene.tick(Duration.ofSeconds(1));
+                Scene builder = node.builder.tick(Duration.ofSeconds(1));
                 nodes.stream()
                         .filter(other -> !other.equals(node))
-                        .forEach(other -> scene.hears(OwnReport.of(other.name, other.scene.world())));
-                scene.tell(new Observation.Routers(
-                                node.name, List.of(new Serving.Router(VIP, kind, node.part, node.lanAddress))))
+                        .forEach(other -> builder.hears(OwnReport.of(other.name, other.builder.world())));
+                builder.tell(new Observation.Routers(
+                                node.name, List.of(new Serving.Router(VIP, kind, node.role, node.lanAddress))))
                         .round();
-                scene.tell(new Observation.Followed(AddressPolicy.follow(scene.world())));
+                builder.tell(new Observation.Followed(AddressPolicy.follow(builder.world())));
             }
         }
-        return nodes.stream().map(node -> node.standing().fitness().name()).collect(Collectors.joining(" "));
+        return nodes.stream().map(node -> node.assessment().fitness()).toList();
     }
 
-    private void service(int replicas, boolean ingress, Map<String, String> labels, SwarmTask... tasks) {
+    private void deployWeb(int replicas, boolean ingress, Map<String, String> labels, SwarmTask... tasks) {
         List<PublishedPort> ports =
                 List.of(new PublishedPort("tcp", 80, ingress), new PublishedPort("tcp", 443, ingress));
         SwarmService web = new SwarmService(
                 "s", "web", replicas, labels, ports, 1, false, false, false, SwarmService.Template.of(constraints));
-        a.scene.fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(web), List.of(tasks), true)));
+        a.builder.fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(web), List.of(tasks), true)));
     }
 
-    private static Claimant ready(String service, String task) {
-        return container(service, task, State.READY, "0.0.0.0:80");
+    private static Claimant readyContainer(String service, String taskId) {
+        return container(service, taskId, State.READY, List.of(binding("0.0.0.0", 80)));
     }
 
-    private static Claimant container(String service, String task, State state, String published) {
-        List<Claimant.Binding> bindings = Stream.of(published.split(" "))
-                .filter(binding -> !binding.isEmpty())
-                .map(binding -> URI.create("tcp://" + binding))
-                .map(uri -> new Claimant.Binding(InetAddress.ofLiteral(uri.getHost()), uri.getPort(), true))
-                .toList();
-        return new Claimant(service, task, VIP, false, state, 100, true, bindings);
+    private static Claimant webContainer(String taskId, State state) {
+        return container("web", taskId, state, List.of(binding("0.0.0.0", 80)));
     }
 
-    private void allRun(Kind allowed) {
-        kind = allowed;
-        service(SwarmService.GLOBAL, false, Map.of(SwarmService.CLAIM, VIP));
-        nodes.forEach(node -> node.runs(ready("web", node.name)));
-        assertThat(pass(5)).isEqualTo("FIT FIT FIT");
+    private static Claimant.Binding binding(String address, int port) {
+        return new Claimant.Binding(InetAddress.ofLiteral(address), port, true);
+    }
+
+    private static Claimant container(String service, String taskId, State state, List<Claimant.Binding> bindings) {
+        return new Claimant(service, taskId, VIP, false, state, 100, true, bindings);
+    }
+
+    /** Makes the address claimable, and starts a ready container that claims the address on every host. */
+    private void claimAddressOnAllHosts(Kind addressKind) {
+        kind = addressKind;
+        deployWeb(SwarmService.GLOBAL, false, Map.of(SwarmService.CLAIM, VIP));
+        nodes.forEach(node -> node.setContainers(readyContainer("web", node.name)));
+        assertThat(runSeconds(5)).containsExactly(FIT, FIT, FIT);
         assertThat(a.findings()).isEmpty();
     }
 
-    private void movesTo(Node holder) {
-        nodes.forEach(node -> node.part = node.equals(holder) ? Part.HOLDS : Part.STANDS_BY);
+    private void moveAddressTo(Node holder) {
+        nodes.forEach(node -> node.role = node.equals(holder) ? Part.HOLDS : Part.STANDS_BY);
     }
 
     @BeforeEach
-    void allServe() {
-        a.scene.leader(Scene.manager(1, true), Scene.worker(2, true), Scene.worker(3, true));
-        service(SwarmService.GLOBAL, false, Map.of());
-        assertThat(pass(5)).isEqualTo("FIT FIT FIT");
+    void startHealthyCluster() {
+        a.builder.leader(Scene.manager(1, true), Scene.worker(2, true), Scene.worker(3, true));
+        deployWeb(SwarmService.GLOBAL, false, Map.of());
+        assertThat(runSeconds(5)).containsExactly(FIT, FIT, FIT);
+    }
+
+    static Stream<Arguments> openPortsOfHosts() {
+        Set<Integer> only80 = Set.of(80);
+        Set<Integer> only443 = Set.of(443);
+        return Stream.of(
+                Arguments.of(NO_PORTS, ALL_PORTS, ALL_PORTS, List.of(OUTDONE, FIT, FIT)),
+                Arguments.of(only80, only80, ALL_PORTS, List.of(OUTDONE, OUTDONE, FIT)),
+                Arguments.of(ALL_PORTS, NO_PORTS, ALL_PORTS, List.of(FIT, OUTDONE, FIT)),
+                Arguments.of(NO_PORTS, NO_PORTS, NO_PORTS, List.of(FIT, FIT, FIT)),
+                Arguments.of(only80, only80, only80, List.of(FIT, FIT, FIT)),
+                // The lowest port on which the hosts differ decides.
+                Arguments.of(only80, only443, only443, List.of(FIT, OUTDONE, OUTDONE)),
+                Arguments.of(only443, only80, only80, List.of(OUTDONE, FIT, FIT)),
+                Arguments.of(only443, only80, only443, List.of(OUTDONE, FIT, OUTDONE)));
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-        -      | 80 443 | 80 443 | OUTDONE FIT FIT
-        80     | 80     | 80 443 | OUTDONE OUTDONE FIT
-        80 443 | -      | 80 443 | FIT OUTDONE FIT
-        -      | -      | -      | FIT FIT FIT
-        80     | 80     | 80     | FIT FIT FIT
-        80     | 443    | 443    | FIT OUTDONE OUTDONE
-        443    | 80     | 80     | OUTDONE FIT FIT
-        443    | 80     | 443    | OUTDONE FIT OUTDONE
-        """)
-    void aHostGivesWayOnlyToABetterOne(String atA, String atB, String atC, String expected) {
-        a.open = atA;
-        b.open = atB;
-        c.open = atC;
-        assertThat(pass(2)).isEqualTo("FIT FIT FIT");
-        assertThat(pass(2)).isEqualTo(expected);
+    @MethodSource("openPortsOfHosts")
+    void downgradesHostOnlyIfAnotherHostHasBetterPorts(
+            Set<Integer> atA, Set<Integer> atB, Set<Integer> atC, List<Fitness> expected) {
+        a.openPorts = atA;
+        b.openPorts = atB;
+        c.openPorts = atC;
+        assertThat(runSeconds(2)).containsExactly(FIT, FIT, FIT);
+        assertThat(runSeconds(2)).isEqualTo(expected);
         assertThat(a.findings()).isEmpty();
-        assertThat(pass(8)).isEqualTo(expected);
-        assertThat(a.findings().contains(Code.PORTS_SILENT)).isEqualTo(expected.startsWith("OUTDONE"));
+        assertThat(runSeconds(8)).isEqualTo(expected);
+        assertThat(a.findings().contains(Code.PORTS_SILENT)).isEqualTo(expected.getFirst() == OUTDONE);
     }
 
     @Test
-    void aHostThatAServiceIsKeptFromGivesWayWithoutAWarning() {
+    void downgradesWithoutWarningIfConstraintExcludesHost() {
         constraints = List.of("node.labels.edge==true");
-        service(SwarmService.GLOBAL, false, Map.of());
-        a.open = "-";
-        assertThat(pass(12)).isEqualTo("OUTDONE FIT FIT");
+        deployWeb(SwarmService.GLOBAL, false, Map.of());
+        a.openPorts = NO_PORTS;
+        assertThat(runSeconds(12)).containsExactly(OUTDONE, FIT, FIT);
         assertThat(a.findings()).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({
         "2, true, true, OUTDONE",
-        "-1, false, true, OUTDONE",
+        SwarmService.GLOBAL + ", false, true, OUTDONE",
         "2, false, true, FIT",
         "0, true, true, FIT",
         "2, true, false, FIT"
     })
-    void onlyPortsOfEveryNodeCount(int replicas, boolean ingress, String essential, String expected) {
-        service(replicas, ingress, Map.of("holdfast.essential", essential));
-        a.open = "";
-        assertThat(pass(15)).startsWith(expected);
+    void comparesOnlyEssentialPortsThatShouldAnswerOnEveryNode(
+            int replicas, boolean ingress, String essential, Fitness expected) {
+        deployWeb(replicas, ingress, Map.of("holdfast.essential", essential));
+        a.openPorts = NO_PORTS;
+        assertThat(runSeconds(15)).startsWith(expected);
     }
 
     @Test
-    void aWorkerThatAHealHasCutOffGivesWayOnceTheHealerAnswers() {
-        movesTo(b);
-        a.open = "";
-        a.scene.did(
+    void downgradesWorkerCutOffFromOverlayOnceForcedManagerServes() {
+        moveAddressTo(b);
+        a.openPorts = NO_PORTS;
+        a.builder.did(
                 new Plan.Act(
                         new Call.Force(null, "m1", 1, "", Set.of(), Set.of(), List.of(), false),
                         Reason.QUORUM_LOST,
                         ""),
                 Result.SUCCESS);
-        b.scene.engine(new SwarmSnapshot(
+        b.builder.engine(new SwarmSnapshot(
                 SwarmState.WORKER,
                 "",
                 null,
                 "m2",
                 "10.0.0.2",
-                a.scene.world().managers(),
+                a.builder.world().managers(),
                 List.of(),
                 null,
                 0,
                 EngineFault.NONE,
                 SwarmSnapshot.LocalState.OTHER));
-        b.scene.fact(new Question.GossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.2")));
-        assertThat(pass(10)).isEqualTo("OUTDONE FIT FIT");
+        b.builder.fact(new Question.GossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.2")));
+        assertThat(runSeconds(10)).containsExactly(OUTDONE, FIT, FIT);
 
-        a.open = "80 443";
-        assertThat(pass(3)).endsWith(" OUTDONE FIT");
+        a.openPorts = ALL_PORTS;
+        assertThat(runSeconds(3)).endsWith(OUTDONE, FIT);
 
-        b.scene.fact(new Question.GossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.1", "10.0.0.2")));
-        assertThat(pass(2)).endsWith(" FIT FIT");
+        b.builder.fact(new Question.GossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.1", "10.0.0.2")));
+        assertThat(runSeconds(2)).endsWith(FIT, FIT);
     }
 
     @Test
-    void oneBlindObserverMovesNothing() {
-        b.blind = true;
-        assertThat(pass(30)).isEqualTo("FIT FIT FIT");
+    void ignoresFailedProbesOfSinglePeer() {
+        b.probesFail = true;
+        assertThat(runSeconds(30)).containsExactly(FIT, FIT, FIT);
     }
 
     @Test
-    void hostsThatCannotTakeTheAddressAreNotBetter() {
-        a.open = "";
-        b.part = Part.OUT;
-        c.part = Part.LAST_RESORT;
-        assertThat(pass(30)).startsWith("FIT");
+    void ignoresHostsThatCannotTakeAddress() {
+        a.openPorts = NO_PORTS;
+        b.role = Part.OUT;
+        c.role = Part.LAST_RESORT;
+        assertThat(runSeconds(30)).startsWith(FIT);
     }
 
     @Test
-    void thePortsOutlastTheQuorumAndTheHolderHandsOverAtOnce() {
-        a.scene.engine(SwarmState.NO_LEADER);
-        a.open = "";
-        assertThat(pass(4)).startsWith("OUTDONE");
-        assertThat(a.standing().handOver()).isNotNull();
+    void handsOverOnPortFailureEvenWithoutQuorum() {
+        a.builder.engine(SwarmState.NO_LEADER);
+        a.openPorts = NO_PORTS;
+        assertThat(runSeconds(4)).startsWith(OUTDONE);
+        assertThat(a.assessment().handOver()).isNotNull();
     }
 
     @Test
-    void aTaskThatKeepsCrashingDoesNotGetTheAddressBack() {
-        movesTo(b);
+    void keepsHostDowngradedWhileItsTaskKeepsCrashing() {
+        moveAddressTo(b);
         for (int i = 0; i < 3; i++) {
-            a.open = "";
-            pass(12);
-            a.open = "80 443";
-            assertThat(pass(25)).startsWith("OUTDONE");
+            a.openPorts = NO_PORTS;
+            runSeconds(12);
+            a.openPorts = ALL_PORTS;
+            assertThat(runSeconds(25)).startsWith(OUTDONE);
         }
-        assertThat(pass(8)).startsWith("FIT");
+        assertThat(runSeconds(8)).startsWith(FIT);
     }
 
     @Test
-    void aHostThatHasRecoveredDoesNotWaitWhileTheHolderIsDead() {
-        movesTo(b);
-        a.open = "";
-        pass(12);
-        a.open = "80 443";
-        b.open = "";
-        assertThat(pass(3)).startsWith("FIT");
+    void skipsRecoveryDelayIfMasterDoesNotAnswer() {
+        moveAddressTo(b);
+        a.openPorts = NO_PORTS;
+        runSeconds(12);
+        a.openPorts = ALL_PORTS;
+        b.openPorts = NO_PORTS;
+        assertThat(runSeconds(3)).startsWith(FIT);
     }
 
     @Test
-    void afterABootItIsFitWhenItsPortsAnswerAndNotBefore() {
-        c.open = "";
-        pass(2);
-        c.scene.restart();
+    void becomesFitAfterBootOnlyWhenPortsAnswer() {
+        c.openPorts = NO_PORTS;
+        runSeconds(2);
+        c.builder.restart();
         for (int i = 0; i < 60; i++) {
-            assertThat(pass(1)).doesNotEndWith("FIT");
+            assertThat(runSeconds(1).getLast()).isNotIn(FIT, UNFIT);
         }
-        c.open = "80 443";
-        assertThat(pass(2)).endsWith(" FIT");
+        c.openPorts = ALL_PORTS;
+        assertThat(runSeconds(2)).endsWith(FIT);
     }
 
     @ParameterizedTest
@@ -323,77 +348,77 @@ class AddressPolicyTest {
         "SHARED, DOWN, OUTDONE",
         "SHARED, UNHEALTHY, OUTDONE"
     })
-    void theContainerDecidesAtOnce(Kind allowed, State state, String expected) {
-        allRun(allowed);
-        a.runs(container("web", "a", state, "0.0.0.0:80"));
-        assertThat(pass(1)).isEqualTo(expected + " FIT FIT");
-        assertThat(a.standing().handOver() != null).isEqualTo(expected.equals("OUTDONE"));
+    void appliesContainerStateImmediately(Kind addressKind, State state, Fitness expected) {
+        claimAddressOnAllHosts(addressKind);
+        a.setContainers(webContainer("a", state));
+        assertThat(runSeconds(1)).containsExactly(expected, FIT, FIT);
+        assertThat(a.assessment().handOver() != null).isEqualTo(expected == OUTDONE);
     }
 
     @ParameterizedTest
-    @CsvSource({"SERVICE, UNFIT UNFIT UNFIT", "SHARED, FIT FIT FIT"})
-    void withoutAnyContainerOnlyAConfiguredAddressHasAHolder(Kind allowed, String expected) {
-        allRun(allowed);
-        nodes.forEach(Node::runs);
-        assertThat(pass(3)).isEqualTo(expected);
+    @CsvSource({"SERVICE, UNFIT", "SHARED, FIT"})
+    void keepsOnlyConfiguredAddressWhenNoContainerRuns(Kind addressKind, Fitness expected) {
+        claimAddressOnAllHosts(addressKind);
+        nodes.forEach(Node::setContainers);
+        assertThat(runSeconds(3)).containsOnly(expected);
         assertThat(b.findings()).containsExactly(Code.ADDRESS_NOT_SERVED);
     }
 
     @Test
-    void aSilentEngineOrASilentPortGivesWayButIsBetterThanNobody() {
-        allRun(Kind.SERVICE);
-        a.open = "";
-        b.scene.fact(new Question.Claimants(), new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, ""));
-        assertThat(pass(12)).isEqualTo("OUTDONE OUTDONE FIT");
-        assertThat(a.standing().handOver()).isNotNull();
+    void keepsHostAsLastResortIfDockerOrPortIsUnreachable() {
+        claimAddressOnAllHosts(Kind.SERVICE);
+        a.openPorts = NO_PORTS;
+        b.builder.fact(new Question.Claimants(), new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, ""));
+        assertThat(runSeconds(12)).containsExactly(OUTDONE, OUTDONE, FIT);
+        assertThat(a.assessment().handOver()).isNotNull();
     }
 
     @Test
-    void anEngineThatKeepsARequestWaitingWhileItRestartsGivesWay() {
-        allRun(Kind.SERVICE);
-        a.scene.tick(Duration.ofMillis(1));
-        a.scene
+    void handsOverWhenRequestBlocksDuringDockerRestart() {
+        claimAddressOnAllHosts(Kind.SERVICE);
+        a.builder.tick(Duration.ofMillis(1));
+        a.builder
                 .tell(new Observation.Changed(
-                        Question.Change.ENGINE, a.scene.world().now()))
+                        Question.Change.ENGINE, a.builder.world().now()))
                 .tick(Duration.ofSeconds(2));
-        assertThat(AddressPolicy.follow(a.scene.world()).standings().get(VIP).handOver())
+        assertThat(AddressPolicy.follow(a.builder.world()).standings().get(VIP).handOver())
                 .isNotNull();
     }
 
     @Test
-    void aWorkerHandsOverBeforeItsTaskGetsTheSignal() {
-        allRun(Kind.SERVICE);
-        movesTo(b);
-        service(
+    void handsOverBeforeWorkerTaskReceivesStopSignal() {
+        claimAddressOnAllHosts(Kind.SERVICE);
+        moveAddressTo(b);
+        deployWeb(
                 SwarmService.GLOBAL,
                 false,
                 Map.of(SwarmService.CLAIM, VIP),
                 new SwarmTask("b", "s", "m2", 0, "shutdown", "running", "", Instant.EPOCH, Map.of()));
-        assertThat(pass(1)).isEqualTo("FIT OUTDONE FIT");
-        assertThat(b.standing().handOver()).isNotNull();
-        assertThat(ServiceAddress.all(c.scene.world()))
+        assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
+        assertThat(b.assessment().handOver()).isNotNull();
+        assertThat(ServiceAddress.all(c.builder.world()))
                 .containsExactly(new ServiceAddress(VIP, "web", List.of("b"), List.of("a", "c")));
     }
 
     @Test
-    void aSecondServiceGetsTheAddressOnlyWhenTheFirstIsGone() {
-        allRun(Kind.SERVICE);
-        c.scene.restart();
-        c.runs(new Claimant("other", "c", VIP, false, State.READY, 1, false, List.of()));
-        assertThat(pass(60)).isEqualTo("FIT FIT UNFIT");
+    void givesAddressToSecondServiceOnlyAfterFirstIsGone() {
+        claimAddressOnAllHosts(Kind.SERVICE);
+        c.builder.restart();
+        c.setContainers(new Claimant("other", "c", VIP, false, State.READY, 1, false, List.of()));
+        assertThat(runSeconds(60)).containsExactly(FIT, FIT, UNFIT);
         assertThat(a.findings()).containsExactly(Code.ADDRESS_CLAIMED_TWICE);
-        a.runs();
-        b.runs();
-        assertThat(pass(20)).isEqualTo("UNFIT UNFIT UNFIT");
-        assertThat(pass(15)).isEqualTo("UNFIT UNFIT FIT");
+        a.setContainers();
+        b.setContainers();
+        assertThat(runSeconds(20)).containsExactly(UNFIT, UNFIT, UNFIT);
+        assertThat(runSeconds(15)).containsExactly(UNFIT, UNFIT, FIT);
     }
 
     @Test
-    void containersOutsideASwarmStandInForEachOtherWhateverTheirNames() {
+    void treatsAllStandaloneContainersAsOneOwner() {
         kind = Kind.SERVICE;
-        a.runs(ready("pihole1", ""));
-        b.runs(ready("pihole2", ""));
-        assertThat(pass(3)).isEqualTo("FIT FIT UNFIT");
+        a.setContainers(readyContainer("pihole1", ""));
+        b.setContainers(readyContainer("pihole2", ""));
+        assertThat(runSeconds(3)).containsExactly(FIT, FIT, UNFIT);
     }
 
     @ParameterizedTest
@@ -403,96 +428,102 @@ class AddressPolicyTest {
         "container:holdfast.address, 10.0.0.1, false, ADDRESS_NOT_ALLOWED",
         "container:holdfast.address, 10.0.0.70/24, false, ADDRESS_NOT_ALLOWED"
     })
-    void aMistakeIsAFindingAndDisturbsNothing(String key, String value, boolean ingress, Code expected) {
-        allRun(Kind.SERVICE);
-        service(1, ingress, Map.of(key, value));
-        assertThat(pass(15)).isEqualTo("FIT FIT FIT");
+    void reportsMisconfiguredLabelWithoutMovingAddress(String key, String value, boolean ingress, Code expected) {
+        claimAddressOnAllHosts(Kind.SERVICE);
+        deployWeb(1, ingress, Map.of(key, value));
+        assertThat(runSeconds(15)).containsExactly(FIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(expected);
     }
 
     @Test
-    void aLabelDoesNotSteerAnAddressThatWasNotAllowed() {
-        b.runs(ready("web", "b"));
-        assertThat(pass(15)).isEqualTo("FIT FIT FIT");
+    void ignoresClaimOnAddressThatIsNotAllowed() {
+        b.setContainers(readyContainer("web", "b"));
+        assertThat(runSeconds(15)).containsExactly(FIT, FIT, FIT);
         assertThat(b.findings()).containsExactly(Code.ADDRESS_NOT_ALLOWED);
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        # both containers were recreated
-        SERVICE | DOWN      | 80 | STARTING  | UNFIT FIT
-        SERVICE | STOPPING  | 80 | STARTING  | OUTDONE FIT
-        SERVICE | STARTING  | 80 | STARTING  | FIT FIT
-        SHARED  | DOWN      | 80 | STARTING  | OUTDONE FIT
-        # the health check is broken everywhere
-        SERVICE | UNHEALTHY | 80 | UNHEALTHY | FIT FIT
-        SERVICE | UNHEALTHY | 80 | DOWN      | FIT UNFIT
-        SERVICE | UNHEALTHY | 80 | STARTING  | OUTDONE FIT
-        # a port that answers counts for more than Docker's last health check
-        SERVICE | UNHEALTHY | -  | UNHEALTHY | OUTDONE FIT
-        SERVICE | READY     | -  | STARTING  | OUTDONE FIT
+        # Columns: kind of address, container on a, whether a's port answers, container on b, fitness of a and b.
+        # Both containers were recreated.
+        SERVICE | DOWN      | true  | STARTING  | UNFIT   | FIT
+        SERVICE | STOPPING  | true  | STARTING  | OUTDONE | FIT
+        SERVICE | STARTING  | true  | STARTING  | FIT     | FIT
+        SHARED  | DOWN      | true  | STARTING  | OUTDONE | FIT
+        # The health check is broken on all hosts.
+        SERVICE | UNHEALTHY | true  | UNHEALTHY | FIT     | FIT
+        SERVICE | UNHEALTHY | true  | DOWN      | FIT     | UNFIT
+        SERVICE | UNHEALTHY | true  | STARTING  | OUTDONE | FIT
+        # A port that answers outweighs Docker's last health check.
+        SERVICE | UNHEALTHY | false | UNHEALTHY | OUTDONE | FIT
+        SERVICE | READY     | false | STARTING  | OUTDONE | FIT
         """)
-    void aRunningContainerIsTheLastResort(Kind allowed, State atA, String openAtA, State atB, String expected) {
-        allRun(allowed);
-        a.runs(container("web", "a", atA, "0.0.0.0:80"));
-        a.open = openAtA;
-        b.runs(container("web", "b", atB, "0.0.0.0:80"));
-        c.runs();
-        assertThat(pass(4)).startsWith(expected);
-        assertThat(pass(60)).startsWith(expected);
+    void fallsBackToBestRunningContainer(
+            Kind addressKind, State atA, boolean portOpenAtA, State atB, Fitness expectedA, Fitness expectedB) {
+        claimAddressOnAllHosts(addressKind);
+        a.setContainers(webContainer("a", atA));
+        a.openPorts = portOpenAtA ? Set.of(80) : NO_PORTS;
+        b.setContainers(webContainer("b", atB));
+        c.setContainers();
+        assertThat(runSeconds(4)).startsWith(expectedA, expectedB);
+        assertThat(runSeconds(60)).startsWith(expectedA, expectedB);
     }
 
     @Test
-    void reportsAHealthCheckThatFailsEverywhereButNotOneThatIsPending() {
-        allRun(Kind.SERVICE);
-        nodes.forEach(node -> node.runs(container("web", node.name, State.STARTING, "0.0.0.0:80")));
-        pass(30);
+    void reportsHealthCheckFailingOnAllHostsButNotPendingCheck() {
+        claimAddressOnAllHosts(Kind.SERVICE);
+        nodes.forEach(node -> node.setContainers(webContainer(node.name, State.STARTING)));
+        runSeconds(30);
         assertThat(a.findings()).isEmpty();
-        nodes.forEach(node -> node.runs(container("web", node.name, State.UNHEALTHY, "0.0.0.0:80")));
-        pass(2);
-        assertThat(AddressFindings.of(a.scene.world()))
+        nodes.forEach(node -> node.setContainers(webContainer(node.name, State.UNHEALTHY)));
+        runSeconds(2);
+        assertThat(AddressFindings.of(a.builder.world()))
                 .singleElement()
                 .asString()
                 .contains("health check of web");
     }
 
     @Test
-    void theHolderWaitsBrieflyForTheLastContainerToBeReplaced() {
-        allRun(Kind.SERVICE);
-        nodes.forEach(Node::runs);
-        b.part = Part.OUT;
-        c.part = Part.OUT;
-        assertThat(pass(4)).isEqualTo("OUTDONE UNFIT UNFIT");
-        assertThat(pass(4)).isEqualTo("UNFIT UNFIT UNFIT");
+    void keepsAddressBrieflyWhileLastContainerIsReplaced() {
+        claimAddressOnAllHosts(Kind.SERVICE);
+        nodes.forEach(Node::setContainers);
+        b.role = Part.OUT;
+        c.role = Part.OUT;
+        assertThat(runSeconds(4)).containsExactly(OUTDONE, UNFIT, UNFIT);
+        assertThat(runSeconds(4)).containsExactly(UNFIT, UNFIT, UNFIT);
+    }
+
+    static Stream<Arguments> portBindings() {
+        String hostAddress = "10.0.0.61";
+        return Stream.of(
+                Arguments.of(List.of(binding(hostAddress, 80)), UNFIT),
+                Arguments.of(List.of(binding("127.0.0.1", 80)), UNFIT),
+                Arguments.of(List.of(binding("::", 80)), UNFIT),
+                Arguments.of(List.of(), UNFIT),
+                Arguments.of(List.of(binding(hostAddress, 53), binding("0.0.0.0", 80)), OUTDONE),
+                Arguments.of(List.of(binding(VIP, 80)), FIT),
+                Arguments.of(List.of(binding(hostAddress, 22), binding(VIP, 80)), FIT),
+                Arguments.of(List.of(binding("127.0.0.1", 22), binding("0.0.0.0", 80)), FIT),
+                Arguments.of(List.of(binding("0.0.0.0", 80), binding(hostAddress, 9100)), FIT));
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-        10.0.0.61:80              | UNFIT
-        127.0.0.1:80              | UNFIT
-        [::]:80                   | UNFIT
-        ''                        | UNFIT
-        10.0.0.61:53 0.0.0.0:80   | OUTDONE
-        10.0.0.70:80              | FIT
-        10.0.0.61:22 10.0.0.70:80 | FIT
-        127.0.0.1:22 0.0.0.0:80   | FIT
-        0.0.0.0:80 10.0.0.61:9100 | FIT
-        """)
-    void aContainerIsReadyOnlyIfClientsReachItAtTheAddress(String published, String expected) {
-        allRun(Kind.SERVICE);
-        a.runs(container("web", "a", State.READY, published));
-        assertThat(pass(30)).isEqualTo(expected + " FIT FIT");
-        boolean ready = expected.equals("FIT");
-        assertThat(ServiceAddress.all(b.scene.world()).getFirst().ready().contains("a"))
+    @MethodSource("portBindings")
+    void requiresMainPortToBePublishedOnVirtualAddress(List<Claimant.Binding> published, Fitness expected) {
+        claimAddressOnAllHosts(Kind.SERVICE);
+        a.setContainers(container("web", "a", State.READY, published));
+        assertThat(runSeconds(30)).containsExactly(expected, FIT, FIT);
+        boolean ready = expected == FIT;
+        assertThat(ServiceAddress.all(b.builder.world()).getFirst().ready().contains("a"))
                 .isEqualTo(ready);
         assertThat(a.findings()).isEqualTo(ready ? List.of() : List.of(Code.ADDRESS_NOT_PUBLISHED));
     }
 
     @Test
-    void aLabelFromTheImageClaimsNothing() {
-        allRun(Kind.SERVICE);
-        a.runs(new Claimant("web", "a", VIP + ",10.0.0.1", true, State.READY, 1, false, List.of()));
-        assertThat(pass(1)).isEqualTo("UNFIT FIT FIT");
+    void ignoresLabelInheritedFromImage() {
+        claimAddressOnAllHosts(Kind.SERVICE);
+        a.setContainers(new Claimant("web", "a", VIP + ",10.0.0.1", true, State.READY, 1, false, List.of()));
+        assertThat(runSeconds(1)).containsExactly(UNFIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(Code.ADDRESS_LABEL_MISPLACED);
     }
 }

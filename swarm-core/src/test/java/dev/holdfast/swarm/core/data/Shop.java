@@ -32,8 +32,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/** A scene of three managers. The service web runs on host1 and host2. The service db has a volume, and runs on host3. */
+/**
+ * A Swarm of three managers as the agent on host1 sees it. Host n has the name {@code host<n>}, the node ID
+ * {@code m<n>} and the agent name {@code a<n>}. The stateless service {@code web} runs on host1 and host2. The
+ * service {@code db} has a local volume and runs on host3.
+ *
+ * <p>The fields describe the nodes and {@code db}. The agent sees a change to them only after {@link #look}.
+ */
 final class Shop {
     final Scene scene;
     final Map<String, String> labels = new HashMap<>();
@@ -55,13 +62,20 @@ final class Shop {
         runsOn("m3");
     }
 
-    /** These nodes, separated by spaces, have the only tasks of db. */
-    Shop runsOn(String ids) {
+    /** Replaces all tasks of db with one running task on each of the given nodes. */
+    Shop runsOn(String... nodeIds) {
         tasks.clear();
-        words(ids).forEach(node -> task(tasks.size() + 1, node, "running", "running"));
+        for (String nodeId : nodeIds) {
+            task(tasks.size() + 1, nodeId, "running", "running");
+        }
         return this;
     }
 
+    Shop removeTasks() {
+        tasks.clear();
+        return this;
+    }
+    /** Adds a task of db that is newer than all existing tasks. */
     Shop task(int slot, String node, String desired, String state) {
         tasks.add(new SwarmTask(
                 "t" + tasks.size(),
@@ -76,17 +90,27 @@ final class Shop {
         return this;
     }
 
-    /** Replaces the entry of a host by one that raft does not have. */
-    Shop node(int n, String nodeId, String name, String role, String availability, String state) {
+    /** Replaces the host's node entry with a ready worker. */
+    Shop readyWorker(int hostNumber, String nodeId, String name) {
+        return node(hostNumber, nodeId, name, "worker", "active", "ready");
+    }
+
+    /** Makes the host a ready node that has the manager role but is not a Raft member. */
+    Shop managerOutsideRaft(int hostNumber) {
+        return node(hostNumber, "m" + hostNumber, "host" + hostNumber, "manager", "active", "ready");
+    }
+
+    /** Replaces the host's node entry with an entry that is not a Raft member. */
+    Shop node(int hostNumber, String nodeId, String name, String role, String availability, String state) {
         nodes.set(
-                n - 1,
+                hostNumber - 1,
                 new SwarmNode(
                         nodeId,
                         name,
                         role,
                         availability,
                         state,
-                        "10.0.0." + n,
+                        "10.0.0." + hostNumber,
                         11,
                         Set.of(),
                         null,
@@ -94,17 +118,20 @@ final class Shop {
         return this;
     }
 
-    Shop down(int n) {
-        return node(n, "m" + n, "host" + n, "manager", "active", "down");
+    Shop down(int hostNumber) {
+        return node(hostNumber, "m" + hostNumber, "host" + hostNumber, "manager", "active", "down");
     }
 
-    Shop availability(int n, String availability) {
-        node(n, "m" + n, "host" + n, "manager", availability, "ready");
-        nodes.set(n - 1, nodes.get(n - 1).withManager(Scene.manager(n, true).manager()));
+    Shop availability(int hostNumber, String availability) {
+        node(hostNumber, "m" + hostNumber, "host" + hostNumber, "manager", availability, "ready");
+        nodes.set(
+                hostNumber - 1,
+                nodes.get(hostNumber - 1)
+                        .withManager(Scene.manager(hostNumber, true).manager()));
         return this;
     }
 
-    /** The agent sees all this under a leader. */
+    /** Lets the agent poll the current nodes, services, tasks and containers while the Swarm has a leader. */
     Shop look() {
         var db = new SwarmService(
                 id,
@@ -120,51 +147,83 @@ final class Shop {
                         List.copyOf(constraints), List.of(), Placements.Resources.NONE, onePerNode, shared));
         var web = new SwarmService(
                 "web", "web", 2, Map.of(), List.of(), 1, false, false, false, SwarmService.Template.of(List.of()));
-        List<SwarmTask> all = new ArrayList<>(tasks);
+        List<SwarmTask> allTasks = new ArrayList<>(tasks);
         List.of(1, 2)
-                .forEach(n -> all.add(
-                        new SwarmTask("w" + n, "web", "m" + n, n, "running", "running", "", Instant.EPOCH, Map.of())));
+                .forEach(hostNumber -> allTasks.add(new SwarmTask(
+                        "w" + hostNumber,
+                        "web",
+                        "m" + hostNumber,
+                        hostNumber,
+                        "running",
+                        "running",
+                        "",
+                        Instant.EPOCH,
+                        Map.of())));
+        List<TaskContainer> localContainers = allTasks.stream()
+                .filter(task -> task.isRunning() && task.nodeId().equals("m1"))
+                .map(this::containerOf)
+                .toList();
         scene.leader(nodes.toArray(SwarmNode[]::new))
-                .fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(db, web), all, true)))
-                .fact(
-                        new Question.Containers(),
-                        new ApiReply.Ok<>(all.stream()
-                                .filter(task ->
-                                        task.isRunning() && task.nodeId().equals("m1"))
-                                .map(task -> new TaskContainer(
-                                        task.id(),
-                                        task.id(),
-                                        task.serviceId(),
-                                        task.serviceId(),
-                                        "m1",
-                                        false,
-                                        DataLocation.NONE,
-                                        unnamedVolume && task.serviceId().equals(id)))
-                                .toList()));
+                .fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(db, web), allTasks, true)))
+                .fact(new Question.Containers(), new ApiReply.Ok<>(localContainers));
         return this;
     }
 
-    /** The leader is lost, and the agent restarts. Only the engines of these nodes answer. */
-    Shop lose(String answering) {
+    private TaskContainer containerOf(SwarmTask task) {
+        return new TaskContainer(
+                task.id(),
+                task.id(),
+                task.serviceId(),
+                task.serviceId(),
+                "m1",
+                false,
+                DataLocation.NONE,
+                unnamedVolume && task.serviceId().equals(id));
+    }
+
+    /** Loses the leader and all other nodes. Also restarts the agent, so that only its persistent state remains. */
+    Shop lose() {
         var containers = scene.world().answer(new Question.Containers()).orElseThrow();
         scene.restart().engine(SwarmState.NO_LEADER).fact(new Question.Containers(), containers);
-        return answer(answering);
+        return answer();
     }
 
-    Shop answer(String answering) {
-        scene.fact(new Question.LivingNodes(), Set.copyOf(words(answering)));
+    /** Loses the leader while one other node stays reachable. Null, from an empty CSV cell, means that no node does. */
+    Shop loseLeaderButReach(@Nullable String nodeId) {
+        lose();
+        return nodeId == null ? this : answer(nodeId);
+    }
+
+    /** Sets the other nodes whose Docker daemon answers probes. */
+    Shop answer(String... nodeIds) {
+        scene.fact(new Question.LivingNodes(), Set.of(nodeIds));
         return this;
     }
 
-    /** The agent on host n reports on a node. */
-    Shop hears(int n, String nodeId, Set<String> running, Map<String, DataLocation> locations) {
+    /** Receives a report in which the host's agent claims to be the given node, and lists no services. */
+    Shop agentReports(int hostNumber, String nodeId) {
+        return receiveReport(hostNumber, nodeId, null, null);
+    }
+
+    /** Receives a report in which the host's agent lists the services that run on the given node. */
+    Shop agentReportsRunning(int hostNumber, String nodeId, String... services) {
+        return receiveReport(hostNumber, nodeId, Set.of(services), null);
+    }
+
+    /** Receives a report of where the host stores the data of db. */
+    Shop agentReportsData(int hostNumber, DataLocation location) {
+        return receiveReport(hostNumber, "m" + hostNumber, null, Map.of("db", location));
+    }
+
+    private Shop receiveReport(
+            int hostNumber, String nodeId, Set<String> running, Map<String, DataLocation> locations) {
         scene.hears(new AgentReport(
-                "a" + n,
+                "a" + hostNumber,
                 false,
                 SwarmState.WORKER,
                 0,
                 nodeId,
-                "10.0.0." + n,
+                "10.0.0." + hostNumber,
                 "",
                 "",
                 StateVersion.NONE,
@@ -180,7 +239,7 @@ final class Shop {
         return this;
     }
 
-    /** This host forces. The agent has not looked since. */
+    /** Records that host1 has forced a new cluster, which leaves the other two nodes down. */
     Shop force(Result result) {
         scene.tick(Duration.ofSeconds(40))
                 .did(
@@ -200,19 +259,21 @@ final class Shop {
         return down(2).down(3);
     }
 
+    /** Adds Holdfast's pin to db: a placement constraint, and the label that marks the constraint as temporary. */
     Shop pinnedTo(String host) {
         labels.put(SwarmService.PIN, host);
         constraints.add("node.hostname==" + host);
         return this;
     }
 
-    /** Carries out the pin that is due. */
+    /** Executes the pin that the pin rule currently proposes. */
     Shop pin() {
         Plan.Act act = (Plan.Act) scene.plan(Rules.PIN);
         scene.did(act, Result.SUCCESS);
         return pinnedTo(((Call.Pin) act.call()).ties().getFirst().host()).look();
     }
 
+    /** Simulates {@code docker stack deploy}, which removes the pin. */
     Shop deploy() {
         labels.clear();
         constraints.clear();
@@ -224,6 +285,9 @@ final class Shop {
         return this;
     }
 
+    /**
+     * Describes the rule's current plan, for example "pin db on host3". The text is empty if there is nothing to do.
+     */
     String plan(Rules rule) {
         return text(scene.plan(rule));
     }
@@ -236,14 +300,11 @@ final class Shop {
         return Outage.of(scene.world(), scene.world().now());
     }
 
+    /** Returns the concatenated texts and remedies of the current findings with the given code. */
     String finding(Code code) {
         return DataFindings.of(scene.world()).stream()
-                .filter(one -> one.code() == code)
-                .map(one -> one.text() + "\n" + String.join("\n", one.remedy()))
+                .filter(finding -> finding.code() == code)
+                .map(finding -> finding.text() + "\n" + String.join("\n", finding.remedy()))
                 .collect(Collectors.joining());
-    }
-
-    private static List<String> words(String text) {
-        return text.isEmpty() ? List.of() : List.of(text.split(" ", -1));
     }
 }

@@ -3,10 +3,15 @@ package dev.holdfast.swarm.core.finding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
+/** Tests how findings are grouped under their root causes, and which remedies the grouped effects keep. */
 class CausesTest {
 
     @ParameterizedTest
@@ -16,33 +21,170 @@ class CausesTest {
         "SERVICE_UNREACHED, web, PORTS_SILENT, 1",
         "HOST_SILENT, m1, DATA_PINNED, 0"
     })
-    void effectsKeepTheirRemedyUnlessTheSwarmIsSplitOrHostsAreLost(
-            Code cause, String subject, Code effect, int remedies) {
-        List<Finding> folded = Causes.fold(List.of(
+    void keepsRemediesOfEffectsUnlessSwarmIsSplitOrHostIsLost(
+            Code cause, String subject, Code effect, int expectedRemedies) {
+        List<Finding> grouped = Causes.fold(List.of(
                 new Finding(effect, "db", "", "do this"),
                 new Finding(effect, "web", "", "do this"),
-                new Finding(cause, subject, "", "")));
-        assertThat(folded).extracting(Finding::code).containsExactly(cause);
-        assertThat(folded.getFirst().effects())
+                finding(cause, subject)));
+        assertThat(grouped).extracting(Finding::code).containsExactly(cause);
+        assertThat(grouped.getFirst().effects())
                 .hasSize(2)
-                .allMatch(each -> each.remedy().size() == remedies);
+                .allMatch(finding -> finding.remedy().size() == expectedRemedies);
     }
 
     @Test
-    void withTwoNodesDownNothingStandsUnderTheWrongOne() {
-        List<Finding> folded = Causes.fold(List.of(
-                new Finding(Code.NODE_DOWN, "m2", "", ""),
-                new Finding(Code.NODE_DOWN, "m1", "", ""),
-                new Finding(Code.NODE_DRAINED, "m1", "", ""),
-                new Finding(Code.DATA_PINNED, "cache", "", ""),
-                new Finding(Code.SERVICES_NOT_WHOLE, "db", "", ""),
-                new Finding(Code.WAITS_FOR_HOST, "db", "", "")));
-        assertThat(folded)
-                .map(fault -> fault.withItsEffects().map(Finding::key).toList())
+    void doesNotGuessCauseWhenTwoNodesAreDown() {
+        List<Finding> grouped = Causes.fold(List.of(
+                finding(Code.NODE_DOWN, "m2"),
+                finding(Code.NODE_DOWN, "m1"),
+                finding(Code.NODE_DRAINED, "m1"),
+                finding(Code.DATA_PINNED, "cache"),
+                finding(Code.SERVICES_NOT_WHOLE, "db"),
+                finding(Code.WAITS_FOR_HOST, "db")));
+        assertThat(grouped)
+                .map(root -> root.withItsEffects().map(Finding::key).toList())
                 .containsExactly(
                         List.of("node-down/m2"),
                         List.of("node-down/m1", "node-drained/m1"),
                         List.of("waits-for-host/db", "services-not-whole/db"),
                         List.of("data-pinned/cache"));
+    }
+
+    /** An expected root cause, with the number of effects that are grouped under it. */
+    record Root(String key, int effects) {}
+
+    static Stream<Arguments> failures() {
+        return Stream.of(
+                Arguments.of(
+                        "a host is unreachable",
+                        List.of(
+                                finding(Code.HOST_SILENT, "c"),
+                                finding(Code.NOBODY_TAKES_OVER, "vip"),
+                                reportedBy("a", Code.NODE_DOWN, "c"),
+                                reportedBy("b", Code.NODE_DOWN, "c"),
+                                reportedBy("a", Code.SERVICES_NOT_WHOLE, "db"),
+                                reportedBy("a", Code.WAITS_FOR_HOST, "db"),
+                                reportedBy("a", Code.NO_MANAGER_MAY_FAIL, "swarm")),
+                        List.of(new Root("host-silent/c", 5))),
+                Arguments.of(
+                        "Docker is down on one host",
+                        List.of(
+                                reportedBy("a", Code.NODE_DOWN, "c"),
+                                reportedBy("a", Code.SERVICE_UNREACHED, "web"),
+                                reportedBy("b", Code.NO_MANAGER_MAY_FAIL, "swarm"),
+                                reportedBy("c", Code.INSTANCE_FAULT, "VI"),
+                                reportedBy("c", Code.DOCKER_DOWN, "c"),
+                                finding(Code.NOBODY_TAKES_OVER, "vip")),
+                        List.of(new Root("docker-down/c", 5))),
+                Arguments.of(
+                        "the Swarm has no leader",
+                        List.of(
+                                finding(Code.HOST_SILENT, "b"),
+                                finding(Code.HOST_SILENT, "c"),
+                                finding(Code.NOBODY_TAKES_OVER, "vip"),
+                                reportedBy("a", Code.SWARM_NO_LEADER, "swarm"),
+                                reportedBy("a", Code.HEALING_BLOCKED, "x")),
+                        List.of(new Root("swarm-no-leader/swarm", 4))),
+                Arguments.of(
+                        "the Swarm has two leaders",
+                        List.of(
+                                finding(Code.TWO_LEADERS, "swarm"),
+                                reportedBy("a", Code.NODE_DOWN, "b"),
+                                reportedBy("a", Code.NODE_DOWN, "c"),
+                                reportedBy("b", Code.NODE_DOWN, "a"),
+                                reportedBy("a", Code.SERVICES_NOT_WHOLE, "web"),
+                                reportedBy("b", Code.REPAIR_REFUSED, "rejoin"),
+                                reportedBy("a", Code.FORCED_BY_OTHERS, "a")),
+                        List.of(new Root("two-leaders/swarm", 6))),
+                Arguments.of(
+                        "an operator has forced a new cluster",
+                        List.of(
+                                reportedBy("a", Code.FORCED_BY_OTHERS, "b"),
+                                reportedBy("b", Code.FORCED_BY_OTHERS, "b"),
+                                reportedBy("a", Code.QUORUM_OVERRULED, "swarm"),
+                                reportedBy("a", Code.NO_MANAGER_MAY_FAIL, "swarm")),
+                        List.of(new Root("quorum-overruled/swarm", 2))),
+                Arguments.of(
+                        "a manual force has dropped changes",
+                        List.of(
+                                reportedBy("a", Code.FORCED_BY_OTHERS, "b"),
+                                reportedBy("a", Code.CHANGES_DROPPED, "swarm")),
+                        List.of(new Root("changes-dropped/swarm", 1))),
+                Arguments.of(
+                        "a node fails after a manual force",
+                        List.of(
+                                reportedBy("a", Code.FORCED_BY_OTHERS, "b"),
+                                reportedBy("a", Code.NODE_DOWN, "c"),
+                                reportedBy("a", Code.NO_MANAGER_MAY_FAIL, "swarm")),
+                        List.of(new Root("node-down/c", 1), new Root("forced-by-others/b", 0))),
+                Arguments.of(
+                        "one host is isolated",
+                        List.of(
+                                reportedBy("a", Code.NODE_DOWN, "c"),
+                                reportedBy("c", Code.SWARM_NO_LEADER, "c"),
+                                reportedBy("a", Code.NO_MANAGER_MAY_FAIL, "swarm")),
+                        List.of(new Root("swarm-no-leader/c", 2))),
+                Arguments.of(
+                        "three hosts report the same problem",
+                        List.of(
+                                reportedBy("a", Code.SERVICES_NOT_WHOLE, "web"),
+                                reportedBy("b", Code.SERVICES_NOT_WHOLE, "web"),
+                                reportedBy("c", Code.SERVICES_NOT_WHOLE, "web")),
+                        List.of(new Root("services-not-whole/web", 0))),
+                Arguments.of(
+                        "the same hook fails on two hosts",
+                        List.of(reportedBy("a", Code.HOOK_FAILED, "VI"), reportedBy("b", Code.HOOK_FAILED, "VI")),
+                        List.of(new Root("hook-failed/VI@a", 1))),
+                Arguments.of(
+                        "two hosts fail independently",
+                        List.of(
+                                finding(Code.HOST_SILENT, "b"),
+                                reportedBy("c", Code.DOCKER_DOWN, "c"),
+                                reportedBy("a", Code.NODE_DOWN, "c")),
+                        List.of(new Root("host-silent/b", 0), new Root("docker-down/c", 1))),
+                Arguments.of(
+                        "an unreachable agent does not explain missing tasks",
+                        List.of(finding(Code.HOST_SILENT, "b"), reportedBy("a", Code.SERVICES_NOT_WHOLE, "web")),
+                        List.of(new Root("host-silent/b", 0), new Root("services-not-whole/web", 0))),
+                Arguments.of(
+                        "data left behind is always listed separately",
+                        List.of(reportedBy("a", Code.NODE_DOWN, "b"), reportedBy("a", Code.DATA_LEFT_BEHIND, "db")),
+                        List.of(new Root("node-down/b", 0), new Root("data-left-behind/db", 0))));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("failures")
+    void groupsEachFailureIntoOneEntry(String description, List<Finding> findings, List<Root> expected) {
+        List<Finding> grouped = Causes.fold(findings);
+        assertThat(grouped)
+                .map(root -> new Root(root.key(), root.effects().size()))
+                .containsExactlyElementsOf(expected);
+        assertThat(Causes.fold(grouped)).as("grouping is idempotent").isEqualTo(grouped);
+    }
+
+    @Test
+    void neverLosesFindingOrGroupsErrorUnderWarning() {
+        Random random = new Random(1);
+        for (int i = 0; i < 500; i++) {
+            List<Finding> findings = Stream.of(Code.values())
+                    .filter(_ -> random.nextBoolean())
+                    .map(code -> reportedBy("a", code, random.nextBoolean() ? Finding.SWARM : Finding.THIS_HOST))
+                    .toList();
+            List<Finding> grouped = Causes.fold(findings);
+            assertThat(grouped.stream().flatMap(Finding::withItsEffects)).containsExactlyInAnyOrderElementsOf(findings);
+            Stream<Finding> underWarnings = grouped.stream()
+                    .filter(root -> root.severity() == Code.Severity.WARNING)
+                    .flatMap(Finding::withItsEffects);
+            assertThat(underWarnings).noneMatch(finding -> finding.severity() == Code.Severity.ERROR);
+        }
+    }
+
+    private static Finding finding(Code code, String subject) {
+        return new Finding(code, subject, "some text", List.of());
+    }
+
+    private static Finding reportedBy(String host, Code code, String subject) {
+        return finding(code, subject).foundHere(host);
     }
 }
