@@ -48,26 +48,30 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Builds the world of a row in a table: manager m1 (host1, 10.0.0.1) in a Swarm of m1, m2 and so on, with the agents a2, a3 and so on.
- * It answers what the rules ask, as the sensors would.
+ * Test fixture that builds the {@link World} (the snapshot of all that one agent knows) step by step, on a fake
+ * clock. A test stubs query results and reports of other agents, lets time pass, and inspects the plans of the
+ * real rules. No action is executed.
+ *
+ * <p>Host number N has the node id mN, the host name hostN, the address 10.0.0.N and the agent name aN. The
+ * agent under test runs on host 1.
  */
 public final class Scene {
 
     public static final ClusterFacts CLUSTER = new ClusterFacts("cluster", false, 4789, "ca", 0);
 
-    private final Map<Question<?>, Object> facts = new HashMap<>();
-    private final Map<String, AgentReport> speaking = new TreeMap<>();
+    private final Map<Question<?>, Object> stubs = new HashMap<>();
+    private final Map<String, AgentReport> activeReports = new TreeMap<>();
     private final Map<String, Hosts.Host> hosts = new TreeMap<>();
     private final List<Function<Question<?>, Object>> sensors = new ArrayList<>();
     private World world;
-    private long ids;
+    private long lastEntryId;
 
     public Scene() {
         this(HealConfig.defaults());
     }
 
     public Scene(HealConfig heal) {
-        // The monotonic clock overflows after a minute.
+        // The monotonic clock overflows after a minute, so that tests also cover the wraparound.
         Moment start = new Moment(Long.MAX_VALUE - 60_000_000_000L, Instant.parse("2026-01-01T00:00:00Z"));
         world = World.start(
                 start,
@@ -79,6 +83,10 @@ public final class Scene {
         fact(new Question.Containers(), new ApiReply.Ok<>(List.of()));
     }
 
+    /**
+     * Returns manager number {@code n}, either reachable and ready, or unreachable and down. Manager 1 is the
+     * leader.
+     */
     public static SwarmNode manager(int n, boolean reached) {
         Manager raft = new Manager(
                 "m" + n, "host" + n, new Endpoint("10.0.0." + n, 2377), reached ? "reachable" : "unreachable", n == 1);
@@ -109,6 +117,7 @@ public final class Scene {
                 SwarmNode.Traits.NONE);
     }
 
+    /** Returns the report of agent number {@code n}, which announces the given action to the other agents. */
     public static AgentReport report(int n, SwarmState state, Action intent) {
         return new AgentReport(
                 "a" + n,
@@ -131,7 +140,7 @@ public final class Scene {
                 0);
     }
 
-    /** The engine has a leader, which lists these nodes. */
+    /** Makes Docker report a Swarm with a leader and the given nodes. */
     public Scene leader(SwarmNode... nodes) {
         List<Manager> managers = Stream.of(nodes)
                 .map(SwarmNode::manager)
@@ -151,7 +160,7 @@ public final class Scene {
                 SwarmSnapshot.LocalState.OTHER));
     }
 
-    /** The engine has no leader. */
+    /** Makes Docker report the given state, with the last known managers and no node list. */
     public Scene engine(SwarmState state) {
         return engine(new SwarmSnapshot(
                 state,
@@ -171,26 +180,29 @@ public final class Scene {
         return fact(new Question.Poll(), new Engine.Reading(snapshot, "", false));
     }
 
-    /** This is the answer from now on. */
-    public <T> Scene fact(Question<T> question, T value) {
-        facts.put(question, value);
-        return tell(new Observation.Answered<>(question, value, world.now(), world.now()));
+    /** Delivers a query result now, and again whenever the query is polled. */
+    public <T> Scene fact(Question<T> query, T value) {
+        stubs.put(query, value);
+        return tell(new Observation.Answered<>(query, value, world.now(), world.now()));
     }
 
-    /** Answers the questions without a {@link #fact}; null leaves one to the sensors before. */
+    /**
+     * Adds a function that answers queries without a {@link #fact}. If the function returns null, the previously
+     * added sensors are tried.
+     */
     public Scene sensor(Function<Question<?>, Object> sensor) {
         sensors.addFirst(sensor);
         return this;
     }
 
-    /** That agent says this each second from now on. */
+    /** Delivers another agent's report now, and again whenever the clock advances. */
     public Scene hears(AgentReport report) {
-        speaking.put(report.agent(), report);
+        activeReports.put(report.agent(), report);
         return tick(Duration.ZERO);
     }
 
     public Scene silent(String agent) {
-        speaking.remove(agent);
+        activeReports.remove(agent);
         return this;
     }
 
@@ -198,13 +210,13 @@ public final class Scene {
         return tell(new Observation.Mastership(true));
     }
 
-    /** The executor has got so far with it. */
+    /** Adds an action with the given result to the journal. */
     public Scene did(Plan.Act act, Result result) {
         return tell(new Observation.Recorded(
-                History.Entry.begin(++ids, act, world.now()).end(result, "", world.now())));
+                History.Entry.begin(++lastEntryId, act, world.now()).end(result, "", world.now())));
     }
 
-    /** The agent starts anew, with its memory and its journal. */
+    /** Simulates a restart of the agent, which keeps only its settings, its persistent state and its journal. */
     public Scene restart() {
         History history = world.history();
         world = World.start(world.now(), world.settings(), world.memory());
@@ -212,29 +224,25 @@ public final class Scene {
         return tick(Duration.ZERO);
     }
 
-    public Scene tell(Observation seen) {
-        world = world.after(seen);
+    public Scene tell(Observation observation) {
+        world = world.after(observation);
         return this;
     }
 
-    /** Time passes, and no sensor answers. */
+    /** Advances the clock and delivers the other agents' reports, without polling any query. */
     public Scene tick(Duration time) {
         Moment now = world.now().plus(time);
-        speaking.forEach(
+        activeReports.forEach(
                 (name, report) -> hosts.merge(name, Hosts.Host.of(report, now), (old, _) -> old.reports(report, now)));
-        return tell(new Observation.Tick(
-                now,
-                hosts.isEmpty()
-                        ? Hosts.NONE
-                        : new Hosts(
-                                false,
-                                hosts.size() + 1,
-                                List.copyOf(hosts.values()),
-                                Set.copyOf(hosts.keySet()),
-                                Map.of())));
+        if (hosts.isEmpty()) {
+            return tell(new Observation.Tick(now, Hosts.NONE));
+        }
+        int agentCount = hosts.size() + 1;
+        Hosts peers = new Hosts(false, agentCount, List.copyOf(hosts.values()), Set.copyOf(hosts.keySet()), Map.of());
+        return tell(new Observation.Tick(now, peers));
     }
 
-    /** Time passes, with a round each second. */
+    /** Runs one reconciliation round now, and one after each of the given seconds. */
     public Scene pass(int seconds) {
         round();
         for (int i = 0; i < seconds; i++) {
@@ -243,9 +251,9 @@ public final class Scene {
         return this;
     }
 
-    /** {@return the round in which all questions are answered} */
+    /** Runs a reconciliation round: evaluates the rules and answers their queries until they request no new ones. */
     public Round round() {
-        Set<Question<?>> asked = new HashSet<>();
+        Set<Question<?>> polled = new HashSet<>();
         while (true) {
             Round round = Round.of(world, Gate.ALL);
             for (Plan plan : round.plans().values()) {
@@ -253,26 +261,27 @@ public final class Scene {
                     throw new AssertionError(plan.detail());
                 }
             }
-            List<Question<?>> open = round.needs().keySet().stream()
+            List<Question<?>> newQueries = round.needs().keySet().stream()
                     .<Question<?>>map(Question.Key::question)
-                    .filter(asked::add)
+                    .filter(polled::add)
                     .toList();
-            if (open.isEmpty()) {
+            if (newQueries.isEmpty()) {
                 tell(round.planned());
                 return round;
             }
-            open.forEach(this::answer);
+            newQueries.forEach(this::answer);
         }
     }
 
     @SuppressWarnings("unchecked")
-    private <T> void answer(Question<T> question) {
-        Stream.concat(Stream.ofNullable(facts.get(question)), sensors.stream().map(sensor -> sensor.apply(question)))
+    private <T> void answer(Question<T> query) {
+        Stream.concat(Stream.ofNullable(stubs.get(query)), sensors.stream().map(sensor -> sensor.apply(query)))
                 .filter(Objects::nonNull)
                 .findFirst()
-                .ifPresent(value -> tell(new Observation.Answered<>(question, (T) value, world.now(), world.now())));
+                .ifPresent(value -> tell(new Observation.Answered<>(query, (T) value, world.now(), world.now())));
     }
 
+    /** Runs a reconciliation round and returns the rule's plan, as the gate has decided it. */
     public Plan plan(Rules rule) {
         return round().plan(rule);
     }
@@ -299,7 +308,7 @@ public final class Scene {
         return world;
     }
 
-    /** Changes only the policy. */
+    /** Reloads the configuration with the given heal mode. */
     public Scene policy(HealMode mode) {
         return tell(new Observation.Configured(world().settings().swarm().withMode(mode)));
     }

@@ -7,9 +7,13 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/** The engine stops the node before it checks the address. After a wrong one, only an engine restart helps. */
+/**
+ * Requires a usable address for the {@code --advertise-addr} of {@code docker swarm init --force-new-cluster}.
+ * Docker stops the Swarm node before it validates the address, so a wrong address leaves the node broken until
+ * the daemon is restarted.
+ */
 final class AddressToAdvertise implements Condition {
 
     @Override
@@ -18,19 +22,20 @@ final class AddressToAdvertise implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
-        return of(world) instanceof AdvertiseAddress.Unusable(Reason reason, String detail)
-                ? new Plan.Refuse(reason, detail)
-                : null;
+    public Optional<Plan> objection(World world) {
+        if (of(world).orElse(null) instanceof AdvertiseAddress.Unusable(Reason reason, String detail)) {
+            return Optional.of(new Plan.Refuse(reason, detail));
+        }
+        return Optional.empty();
     }
 
-    /** {@return null until the host's addresses are known} */
-    static @Nullable AdvertiseAddress of(World world) {
-        SwarmSnapshot seen = world.engine().snapshot();
+    /** Chooses and validates the address to advertise. Returns empty until the host's addresses have been polled. */
+    static Optional<AdvertiseAddress> of(World world) {
+        SwarmSnapshot snapshot = world.engine().snapshot();
         SwarmConfig config = world.settings().swarm();
+        String nodeAddress = snapshot == null ? "" : snapshot.nodeAddress();
         return world.answer(new Question.Addresses())
-                .map(local -> AdvertiseAddress.choose(
-                        config.advertiseAddress(), seen == null ? "" : seen.nodeAddress(), local, config.vips()))
-                .orElse(null);
+                .map(localAddresses ->
+                        AdvertiseAddress.choose(config.advertiseAddress(), nodeAddress, localAddresses, config.vips()));
     }
 }

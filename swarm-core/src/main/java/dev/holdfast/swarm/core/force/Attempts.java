@@ -8,16 +8,23 @@ import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 
-/** The forces so far, also those of earlier runs. */
+/**
+ * Counts this host's recent forces ({@code docker swarm init --force-new-cluster}) and computes the backoff
+ * between them, which {@link AttemptsLeft} enforces. The forces come from the journal, so the count survives a
+ * restart of the agent.
+ */
 public final class Attempts {
-    /** Successful forces count too, so that a swarm that keeps failing is left to the operator. */
+    /**
+     * Number of forces that triggers the cooldown. Successful forces count too, so that a Swarm that keeps losing
+     * its quorum is left to the operator.
+     */
     static final int MAX_IN_A_ROW = 3;
 
     static final Duration COOLDOWN = Duration.ofMinutes(10);
 
     private Attempts() {}
 
-    /** {@return how many count towards {@link #MAX_IN_A_ROW}: back from now, until a gap of {@link #COOLDOWN}} */
+    /** Counts the forces backwards from now, up to the first gap of at least {@link #COOLDOWN}. */
     public static int inARow(World world) {
         int count = 0;
         Moment next = world.now();
@@ -31,17 +38,22 @@ public final class Attempts {
         return count;
     }
 
-    /** Exponential, with the entry's random id as jitter, so that two hosts do not retry together. */
-    static Duration pauseAfter(History.Entry last, World world) {
+    /**
+     * Returns the backoff after the given force: zero after a success, the maximum if the result is unknown, and
+     * exponential after failures. The journal entry's random id serves as jitter, so that two hosts do not retry
+     * together.
+     */
+    static Duration pauseAfter(History.Entry lastForce, World world) {
         HealConfig heal = world.settings().heal();
-        if (last.result() != Result.FAILURE) {
-            return last.result() == Result.SUCCESS ? Duration.ZERO : heal.backoffMax();
+        if (lastForce.result() != Result.FAILURE) {
+            return lastForce.result() == Result.SUCCESS ? Duration.ZERO : heal.backoffMax();
         }
         long failures = world.history().of(Action.FORCE).reversed().stream()
                 .takeWhile(force -> force.result() != Result.SUCCESS)
                 .count();
-        long min = heal.backoffMin().toNanos();
-        long max = (long) Math.min((double) heal.backoffMax().toNanos(), min * Math.pow(2, (double) failures));
-        return Duration.ofNanos(min + Math.floorMod(last.id(), max - min + 1));
+        long minNanos = heal.backoffMin().toNanos();
+        long maxNanos =
+                (long) Math.min((double) heal.backoffMax().toNanos(), minNanos * Math.pow(2, (double) failures));
+        return Duration.ofNanos(minNanos + Math.floorMod(lastForce.id(), maxNanos - minNanos + 1));
     }
 }

@@ -6,9 +6,13 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/** Waits for the backoff after a failed force, and for the cooldown after too many forces, even successful ones. */
+/**
+ * Rate-limits {@code docker swarm init --force-new-cluster}. The condition waits for a backoff after a failed
+ * force, and for a longer cooldown after too many consecutive forces, even successful ones. {@link Attempts}
+ * defines both delays.
+ */
 final class AttemptsLeft implements OverridableCondition {
 
     @Override
@@ -17,17 +21,21 @@ final class AttemptsLeft implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
-        History.Entry last = world.history().last(Action.FORCE).orElse(null);
-        if (last == null) {
-            return null;
+    public Optional<Plan> objection(World world) {
+        History.Entry lastForce = world.history().last(Action.FORCE).orElse(null);
+        if (lastForce == null) {
+            return Optional.empty();
         }
-        int inARow = Attempts.inARow(world);
-        String count = inARow + " of " + Attempts.MAX_IN_A_ROW + " forces made";
-        if (inARow >= Attempts.MAX_IN_A_ROW) {
-            return new Plan.Wait(Reason.COOLDOWN, count, last.ended().plus(Attempts.COOLDOWN));
+        int consecutiveForces = Attempts.inARow(world);
+        String detail = consecutiveForces + " of " + Attempts.MAX_IN_A_ROW + " forces made";
+        if (consecutiveForces >= Attempts.MAX_IN_A_ROW) {
+            return Optional.of(
+                    new Plan.Wait(Reason.COOLDOWN, detail, lastForce.ended().plus(Attempts.COOLDOWN)));
         }
-        Moment end = last.ended().plus(Attempts.pauseAfter(last, world));
-        return world.now().isBefore(end) ? new Plan.Wait(Reason.BACKOFF, count, end) : null;
+        Moment backoffEnd = lastForce.ended().plus(Attempts.pauseAfter(lastForce, world));
+        if (world.now().isBefore(backoffEnd)) {
+            return Optional.of(new Plan.Wait(Reason.BACKOFF, detail, backoffEnd));
+        }
+        return Optional.empty();
     }
 }

@@ -2,15 +2,18 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/** Something that must hold before a new cluster is forced. Pure: the same world gives the same answer. */
+/**
+ * A precondition of a force, that is, of running {@code docker swarm init --force-new-cluster} on this host.
+ * {@link Conditions} lists and evaluates all conditions. Implementations are stateless and depend only on the
+ * {@link World}, the immutable snapshot of what the agent knows.
+ */
 public interface Condition {
 
-    /** {@return what must hold, as a sentence for display} */
+    /** Returns the requirement as a sentence for the status output. */
     String sentence();
 
-    /** {@return null if it holds, otherwise the plan to follow instead of a force} */
-    @Nullable
-    Plan objection(World world);
+    /** Returns the plan to follow instead of a force (wait, refuse or do nothing), or empty if the condition holds. */
+    Optional<Plan> objection(World world);
 }

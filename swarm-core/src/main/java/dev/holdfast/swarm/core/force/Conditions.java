@@ -22,18 +22,22 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Allows a force only if every condition holds. The first one that fails gives the reason. Waiting is safer: without a
- * quorum the services keep running, but a wrong force destroys the cluster.
+ * Decides whether this host may force, that is, run {@code docker swarm init --force-new-cluster}. A force is
+ * allowed only if every {@link Condition} holds; otherwise the first failing condition supplies the plan.
+ *
+ * <p>The conditions err on the side of waiting: without a quorum the services keep running, but a wrong force
+ * destroys the cluster.
  */
 public final class Conditions {
 
-    /** In the order in which they are checked. */
+    /** All conditions, in evaluation order. */
     public static final List<Condition> ALL = List.of(
             new HostIsMaster(),
             new NoManualRepairNeeded(),
@@ -57,97 +61,106 @@ public final class Conditions {
     private Conditions() {}
 
     /**
-     * A condition and its result.
+     * The result of one condition, for the status output.
      *
-     * @param sentence what must hold
-     * @param objection null if it holds
+     * @param sentence the requirement, as text for the operator
+     * @param objection the plan to follow instead of a force; empty if the condition holds
      */
     public record Checked(String sentence, @Nullable Plan objection) {}
 
-    /** {@return the plan for this moment} Pure: the same world gives the same plan. */
+    /** Returns the objection of the first failing condition, or a force if all conditions hold. */
     public static Plan decide(List<Condition> conditions, World world) {
         for (Condition condition : conditions) {
-            Plan objection = condition.objection(world);
-            if (objection != null) {
-                return objection;
+            Optional<Plan> objection = condition.objection(world);
+            if (objection.isPresent()) {
+                return objection.get();
             }
         }
-        return force(world, Reason.QUORUM_LOST, evidence(world));
+        return planForce(world, Reason.QUORUM_LOST, describeEvidence(world));
     }
 
     /**
-     * {@return the plan for an operator's order to heal} The order overrides delays and precautions, but not conditions
-     * that prevent damage. If broken managers still answer, the operator must stop Docker on them.
+     * Returns the plan for {@code holdfast heal now}. The request skips every {@link OverridableCondition}, but not
+     * the conditions that prevent damage. For example, if broken managers still accept connections, the operator
+     * must first stop Docker on them.
      */
     public static Plan order(List<Condition> conditions, World world) {
-        String overruled = overruled(world).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
-        String why = evidence(world) + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
+        String overridden = overruled(world).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
+        String detail = describeEvidence(world) + (overridden.isEmpty() ? "" : "; overruled: " + overridden);
         return objections(conditions, world, condition -> !(condition instanceof OverridableCondition))
                 .findFirst()
-                .orElseGet(() -> force(world, Reason.ORDERED, why));
+                .orElseGet(() -> planForce(world, Reason.ORDERED, detail));
     }
 
-    private static Stream<Plan> objections(List<Condition> conditions, World world, Predicate<Condition> asked) {
-        return conditions.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(world)));
+    private static Stream<Plan> objections(List<Condition> conditions, World world, Predicate<Condition> selector) {
+        return conditions.stream().filter(selector).flatMap(condition -> condition.objection(world).stream());
     }
 
-    /** {@return what an order would override now; empty if a force is due anyway} */
+    /** Returns the current objections that {@code holdfast heal now} overrides. */
     public static List<Plan> overruled(World world) {
-        // Two further conditions demand less of an order than of the agent.
-        World unordered = world.after(new Observation.Ordered(Order.NONE));
+        // NobodySeesLeader and NoQuorumAlive are not overridable, but are less strict for an operator's request. They
+        // count as overridden if they object only without the request.
+        World withoutRequest = world.after(new Observation.Ordered(Order.NONE));
         return objections(
                         ALL,
-                        unordered,
-                        condition -> condition instanceof OverridableCondition || condition.objection(world) == null)
+                        withoutRequest,
+                        condition -> condition instanceof OverridableCondition
+                                || condition.objection(world).isEmpty())
                 .toList();
     }
 
-    /** {@return every condition with its result, in order} */
+    /** Evaluates every condition in order, without stopping at the first objection. */
     public static List<Checked> all(World world) {
         return ALL.stream()
-                .map(condition -> new Checked(condition.sentence(), condition.objection(world)))
+                .map(condition -> new Checked(
+                        condition.sentence(), condition.objection(world).orElse(null)))
                 .toList();
     }
 
-    private static Plan force(World world, Reason reason, String evidence) {
-        if (!(AddressToAdvertise.of(world) instanceof AdvertiseAddress.Usable(InetAddress address))) {
+    private static Plan planForce(World world, Reason reason, String evidence) {
+        if (!(AddressToAdvertise.of(world).orElse(null) instanceof AdvertiseAddress.Usable(InetAddress address))) {
             throw new IllegalStateException("no condition asks for the address");
         }
-        List<Manager> listed = Objects.requireNonNull(world.engine().snapshot()).managers();
-        List<Manager> known = world.managers();
-        int port = Stream.concat(known.stream(), listed.stream())
+        ForceRequest request = new ForceRequest(address, ownRaftPort(world), world.cluster());
+        String daemonRunId =
+                world.value(new Question.DaemonStatus()).map(Daemon::runId).orElse("");
+        boolean hasUnnamedVolumes = world.containers().stream().anyMatch(TaskContainer::unnamedVolume);
+        Call.Force force = new Call.Force(
+                request,
+                world.nodeId(),
+                nextEpoch(world),
+                daemonRunId,
+                Outage.lostNodes(world),
+                StoppedTasks.here(world),
+                DataCheck.pinsForForce(world),
+                hasUnnamedVolumes);
+        return new Plan.Act(force, reason, evidence + "; advertising " + address.getHostAddress());
+    }
+
+    private static int ownRaftPort(World world) {
+        List<Manager> listedByDocker =
+                Objects.requireNonNull(world.engine().snapshot()).managers();
+        return Stream.concat(world.managers().stream(), listedByDocker.stream())
                 .filter(manager -> manager.id().equals(world.nodeId()))
                 .flatMap(manager -> Stream.ofNullable(manager.endpoint()))
                 .map(Endpoint::port)
                 .findFirst()
                 .orElse(Endpoint.SWARM_PORT);
-
-        return new Plan.Act(
-                new Call.Force(
-                        new ForceRequest(address, port, world.cluster()),
-                        world.nodeId(),
-                        nextEpoch(world),
-                        world.value(new Question.DaemonStatus())
-                                .map(Daemon::runId)
-                                .orElse(""),
-                        Outage.lostNodes(world),
-                        StoppedTasks.here(world),
-                        DataCheck.pinsForForce(world),
-                        world.containers().stream().anyMatch(TaskContainer::unnamedVolume)),
-                reason,
-                evidence + "; advertising " + address.getHostAddress());
     }
 
-    /** A force gets a higher epoch than any that this host has had, so that forks can be told apart. */
+    /**
+     * Returns the epoch (a counter of the cluster's forces) for a new force. It exceeds every epoch that this host
+     * has had, so that the forced Raft state can be told from the state that it replaces.
+     */
     private static long nextEpoch(World world) {
-        long seen =
+        long knownEpoch =
                 Math.max(world.version().epoch(), world.memory().roles().own().epoch());
-        long forced = world.history().lastForce().map(Call.Force::epoch).orElse(0L);
-        return Math.min(1 + Math.max(seen, forced), StateVersion.MAX_EPOCH);
+        long lastForcedEpoch =
+                world.history().lastForce().map(Call.Force::epoch).orElse(0L);
+        return Math.min(1 + Math.max(knownEpoch, lastForcedEpoch), StateVersion.MAX_EPOCH);
     }
 
-    /** Describes the evidence for a force. */
-    private static String evidence(World world) {
+    private static String describeEvidence(World world) {
         List<String> parts = new ArrayList<>(List.of(NoQuorumAlive.describeCounts(world)));
         for (Witness witness : world.settings().heal().effectiveWitnesses()) {
             world.answer(new Question.AskWitness(witness)).ifPresent(answer -> parts.add(answer.detail()));

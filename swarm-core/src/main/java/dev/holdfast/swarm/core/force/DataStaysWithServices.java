@@ -4,9 +4,13 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.data.DataCheck;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/** The new leader starts a task on any node that fits, and makes an empty volume there. No waiting ends that risk. */
+/**
+ * Refuses {@code docker swarm init --force-new-cluster} if a service could then start on a node that does not
+ * have its data. The new leader schedules a task on any eligible node, and Docker creates an empty volume there.
+ * Waiting does not remove that risk, so the refusal has no timeout. {@link DataCheck} does the analysis.
+ */
 final class DataStaysWithServices implements OverridableCondition {
     @Override
     public String sentence() {
@@ -14,7 +18,10 @@ final class DataStaysWithServices implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
-        return world.engine().is(SwarmState.NO_LEADER) ? DataCheck.ofForce(world) : null;
+    public Optional<Plan> objection(World world) {
+        if (!world.engine().is(SwarmState.NO_LEADER)) {
+            return Optional.empty();
+        }
+        return Optional.ofNullable(DataCheck.ofForce(world));
     }
 }

@@ -11,135 +11,154 @@ import dev.holdfast.swarm.core.world.World;
 import java.net.Inet6Address;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A problem of this node that neither waiting nor a force fixes, with the steps that do. Pure.
+ * A problem of this Swarm node that needs a manual repair, with the shell commands for the operator. Neither
+ * waiting nor {@code docker swarm init --force-new-cluster} alone fixes such a problem. A diagnosis appears in
+ * the status and the log, and keeps this host from healing.
  *
- * @param detail what was seen; may be empty
- * @param steps commands in order; a {@code #} comment gives the reason, or another host to run one on
+ * @param reason the kind of problem
+ * @param detail text to append to the reason; may be empty
+ * @param steps the commands, in order; a {@code #} comment explains a command or names the host to run it on
  */
 public record Diagnosis(Reason reason, String detail, List<String> steps) {
+    private static final String STOP_DOCKER = "systemctl stop docker.socket docker";
+    private static final String START_DOCKER = "systemctl start docker";
+    private static final String RESTART_DOCKER = "systemctl restart docker";
+    private static final List<String> LEAVE_SWARM =
+            List.of("docker swarm leave --force   # stops the tasks of this host");
 
     /** Replaces control characters, so that a peer's name cannot inject a command. */
     public Diagnosis {
         steps = steps.stream().map(step -> step.replaceAll("\\p{Cc}", "?")).toList();
     }
 
-    /** {@return the diagnosis; null if no known problem matches} */
     public static @Nullable Diagnosis of(World world) {
-        SwarmSnapshot seen = world.engine().snapshot();
-        return seen == null || NodeFacts.areHarmless(world) ? null : of(seen, NodeFacts.of(world));
+        return find(world).orElse(null);
     }
 
-    static @Nullable Diagnosis of(SwarmSnapshot snapshot, NodeFacts known) {
-        EngineFault fault = snapshot.engineFault();
+    /** Diagnoses this node. Returns empty if no known problem matches. */
+    public static Optional<Diagnosis> find(World world) {
+        SwarmSnapshot snapshot = world.engine().snapshot();
+        if (snapshot == null || NodeFacts.areHarmless(world)) {
+            return Optional.empty();
+        }
+        return find(snapshot, NodeFacts.of(world));
+    }
+
+    static Optional<Diagnosis> find(SwarmSnapshot snapshot, NodeFacts facts) {
         return switch (snapshot.state()) {
-            case BROKEN, DOCKER_DOWN -> {
-                if (fault == EngineFault.CERTIFICATE_EXPIRED) {
-                    yield new Diagnosis(Reason.CERTIFICATE_EXPIRED, "", renewCertificateSteps(known));
-                }
-                if (fault == EngineFault.CLOCK_WRONG) {
-                    yield new Diagnosis(
-                            Reason.CLOCK_WRONG,
-                            "",
-                            List.of("timedatectl set-ntp true   # or set it by hand: date --set", RESTART));
-                }
-                if (fault == EngineFault.COPY_DAMAGED) {
-                    yield new Diagnosis(Reason.COPY_DAMAGED, "", replaceCopySteps(known));
-                }
-                if (known.moved() != null
-                        && (fault == EngineFault.ADDRESS_NOT_REACHED || fault == EngineFault.ADDRESS_NOT_LOCAL)) {
-                    yield moved(known.moved(), known);
-                }
-                yield snapshot.isStuck() ? restart() : null;
-            }
-            case WORKER ->
-                known.forcedInVain() && known.self() != null
-                        ? restart()
-                        : known.moved() != null && known.self() == null
-                                ? new Diagnosis(
-                                        Reason.ADDRESS_CHANGED,
-                                        known.moved().text(),
-                                        rejoinAsWorker(known, snapshot.nodeId()))
-                                : null;
-            case NO_LEADER, ELECTING, HAS_LEADER ->
-                // If other managers still reach this one, its address is forwarded and not lost.
-                known.moved() != null
-                                && (snapshot.state() != SwarmState.HAS_LEADER
-                                        || known.others().isEmpty())
-                        ? moved(known.moved(), known)
-                        : obstacleToForce(known);
-            case INACTIVE -> known.forcedInVain() ? restart() : null;
-            case LOCKED, STARTING -> null;
+            case BROKEN, DOCKER_DOWN -> diagnoseBrokenNode(snapshot, facts);
+            case WORKER -> diagnoseWorker(snapshot, facts);
+            case NO_LEADER, ELECTING, HAS_LEADER -> diagnoseRunningManager(snapshot, facts);
+            case INACTIVE -> facts.forceFailed() ? Optional.of(dockerStuck()) : Optional.empty();
+            case LOCKED, STARTING -> Optional.empty();
         };
     }
 
-    /** {@return the description without the steps} */
+    /** Returns the description of the problem, without the steps. */
     public String text() {
         return detail.isEmpty() ? reason.text() : reason.text() + " (" + detail + ")";
     }
 
-    private static final String STOP = "systemctl stop docker.socket docker";
-    private static final String START = "systemctl start docker";
-    private static final List<String> LEAVE = List.of("docker swarm leave --force   # stops the tasks of this host");
-    private static final String RESTART = "systemctl restart docker";
-
-    private static Diagnosis restart() {
-        return new Diagnosis(Reason.ENGINE_STUCK, "", List.of(RESTART));
-    }
-
-    private static @Nullable Diagnosis obstacleToForce(NodeFacts known) {
-        if (known.liveRestore()) {
-            return new Diagnosis(
-                    Reason.LIVE_RESTORE,
-                    "",
-                    List.of(
-                            "$EDITOR /etc/docker/daemon.json   # set \"live-restore\": false",
-                            "systemctl reload docker"));
+    private static Optional<Diagnosis> diagnoseBrokenNode(SwarmSnapshot snapshot, NodeFacts facts) {
+        EngineFault fault = snapshot.engineFault();
+        if (fault == EngineFault.CERTIFICATE_EXPIRED) {
+            return Optional.of(new Diagnosis(Reason.CERTIFICATE_EXPIRED, "", renewCertificateSteps(facts)));
         }
-        return known.diskFull() ? diskFull(known) : known.missing() > 0 ? oldCopy(known) : null;
+        if (fault == EngineFault.CLOCK_WRONG) {
+            List<String> steps = List.of("timedatectl set-ntp true   # or set it by hand: date --set", RESTART_DOCKER);
+            return Optional.of(new Diagnosis(Reason.CLOCK_WRONG, "", steps));
+        }
+        if (fault == EngineFault.COPY_DAMAGED) {
+            return Optional.of(new Diagnosis(Reason.COPY_DAMAGED, "", replaceRaftStateSteps(facts)));
+        }
+        boolean isAddressFault = fault == EngineFault.ADDRESS_NOT_REACHED || fault == EngineFault.ADDRESS_NOT_LOCAL;
+        if (isAddressFault && facts.addressChange().isPresent()) {
+            return Optional.of(addressChanged(facts.addressChange().get(), facts));
+        }
+        return snapshot.isStuck() ? Optional.of(dockerStuck()) : Optional.empty();
     }
 
-    private static Diagnosis diskFull(NodeFacts known) {
+    private static Optional<Diagnosis> diagnoseWorker(SwarmSnapshot snapshot, NodeFacts facts) {
+        boolean wasManager = facts.self().isPresent();
+        if (wasManager) {
+            return facts.forceFailed() ? Optional.of(dockerStuck()) : Optional.empty();
+        }
+        return facts.addressChange()
+                .map(change -> new Diagnosis(
+                        Reason.ADDRESS_CHANGED, change.text(), rejoinAsWorkerSteps(facts, snapshot.nodeId())));
+    }
+
+    private static Optional<Diagnosis> diagnoseRunningManager(SwarmSnapshot snapshot, NodeFacts facts) {
+        // If other managers still reach this node, its old address is forwarded (NAT) and not lost.
+        boolean reachedByOthers = snapshot.state() == SwarmState.HAS_LEADER
+                && !facts.otherManagers().isEmpty();
+        if (facts.addressChange().isPresent() && !reachedByOthers) {
+            return Optional.of(addressChanged(facts.addressChange().get(), facts));
+        }
+        if (facts.liveRestore()) {
+            return Optional.of(liveRestoreEnabled());
+        }
+        if (facts.diskFull()) {
+            return Optional.of(diskFull(facts));
+        }
+        return facts.missingRaftEntries() > 0 ? Optional.of(raftStateOutdated(facts)) : Optional.empty();
+    }
+
+    private static Diagnosis dockerStuck() {
+        return new Diagnosis(Reason.ENGINE_STUCK, "", List.of(RESTART_DOCKER));
+    }
+
+    private static Diagnosis liveRestoreEnabled() {
+        return new Diagnosis(
+                Reason.LIVE_RESTORE,
+                "",
+                List.of("$EDITOR /etc/docker/daemon.json   # set \"live-restore\": false", "systemctl reload docker"));
+    }
+
+    private static Diagnosis diskFull(NodeFacts facts) {
         return new Diagnosis(
                 Reason.DISK_FULL,
                 "",
-                List.of("du -xsh " + known.dataFolder()
+                List.of("du -xsh " + facts.dataFolder()
                         + "/*   # then free at least 64 MB; container logs are the usual cause"));
     }
 
-    private static List<String> renewCertificateSteps(NodeFacts known) {
-        String folder = known.dataFolder() + "/swarm";
+    private static List<String> renewCertificateSteps(NodeFacts facts) {
+        String folder = facts.dataFolder() + "/swarm";
         List<String> steps = new ArrayList<>();
-        // An engine without a certificate does not tell its role, and the saved role may be out of date.
+        // Without a valid certificate Docker does not report the node's role, and the saved role may be stale.
         steps.add("ls " + folder
                 + "/raft   # if it is missing or empty, this is a worker: skip the other steps; run docker swarm leave --force,"
                 + " and the command that docker swarm join-token worker prints on a manager");
-        if (!known.leading().isEmpty()) {
-            steps.addAll(rejoin(known, LEAVE));
+        if (facts.agentWithLeader().isPresent()) {
+            steps.addAll(rejoinSteps(facts, LEAVE_SWARM));
             return steps;
         }
-        if (!known.withNewerCopy().isEmpty()) {
+        if (facts.agentWithNewerState().isPresent()) {
             steps.add(
-                    "holdfast heal status   # on " + known.withNewerCopy()
+                    "holdfast heal status   # on " + facts.agentWithNewerState().get()
                             + ": that manager runs, and its copy may be newer. Heal there, then run holdfast heal status here again");
             return steps;
         }
-        boolean alone = isOnlyManager(known);
-        String others =
-                known.others().isEmpty() ? "the other managers, if there are any" : Manager.names(known.others());
+        boolean alone = isOnlyManager(facts);
+        String others = facts.otherManagers().isEmpty()
+                ? "the other managers, if there are any"
+                : Manager.names(facts.otherManagers());
         if (!alone) {
             steps.add("docker node ls   # on " + others
                     + ": continue only if this fails on all of them, and this host was the last one running."
                     + " If it works on one, leave and join here. If one ran later, repair it first");
         }
         steps.addAll(List.of(
-                STOP + (alone ? "" : "   # from here on only on one manager, the one that ran last"),
+                STOP_DOCKER + (alone ? "" : "   # from here on only on one manager, the one that ran last"),
                 "cp -a " + folder + " " + folder + ".before",
                 "rm " + folder + "/docker-state.json",
-                START,
-                "docker swarm init --force-new-cluster --advertise-addr " + address(known)
+                START_DOCKER,
+                "docker swarm init --force-new-cluster --advertise-addr " + addressOrPlaceholder(facts)
                         + "   # add --listen-addr, --data-path-addr and --data-path-port if this node had them"));
         if (!alone) {
             steps.add(
@@ -149,83 +168,95 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         return steps;
     }
 
-    /** An agent that has never seen a leader does not know the other managers. */
-    private static boolean isOnlyManager(NodeFacts known) {
-        return known.self() != null && known.others().isEmpty();
+    /**
+     * Returns whether this node is known to be the only manager. An empty list of other managers is not enough,
+     * because an agent that has never seen a leader knows no managers at all.
+     */
+    private static boolean isOnlyManager(NodeFacts facts) {
+        return facts.self().isPresent() && facts.otherManagers().isEmpty();
     }
 
-    private static List<String> replaceCopySteps(NodeFacts known) {
-        String folder = known.dataFolder() + "/swarm";
-        if (isOnlyManager(known)) {
+    private static List<String> replaceRaftStateSteps(NodeFacts facts) {
+        String folder = facts.dataFolder() + "/swarm";
+        if (isOnlyManager(facts)) {
             return List.of(
-                    STOP,
+                    STOP_DOCKER,
                     "mv " + folder + " " + folder + ".damaged-$(date +%s)",
                     "cp -a BACKUP/swarm " + folder + "   # the newest that you have",
-                    START);
+                    START_DOCKER);
         }
-        // The node must join anew. With its old certificate and an empty log, the engine panics.
-        return rejoin(known, List.of(STOP, "mv " + folder + " " + folder + ".damaged-$(date +%s)", START));
+        // The host must join as a new node. With its old certificate and an empty Raft log, Docker panics.
+        return rejoinSteps(
+                facts, List.of(STOP_DOCKER, "mv " + folder + " " + folder + ".damaged-$(date +%s)", START_DOCKER));
     }
 
-    private static Diagnosis oldCopy(NodeFacts known) {
+    private static Diagnosis raftStateOutdated(NodeFacts facts) {
         return new Diagnosis(
                 Reason.COPY_OLD,
-                known.missing() + " changes are missing",
+                facts.missingRaftEntries() + " changes are missing",
                 List.of(
-                        START + "   # on " + Manager.names(known.others())
+                        START_DOCKER + "   # on " + Manager.names(facts.otherManagers())
                                 + ": each of them may have what is missing here",
                         "holdfast heal now   # only if they are lost for good: it gives up what is missing"));
     }
 
-    private static Diagnosis moved(LocalFacts.AddressChange moved, NodeFacts known) {
-        String lost = moved.lost().getHostAddress();
-        String add = "ip addr add " + lost + (moved.lost() instanceof Inet6Address ? "/64" : "/24") + " dev "
-                + moved.interfaceName();
-        List<String> steps = !known.leading().isEmpty()
-                ? rejoin(known, LEAVE)
-                : known.others().isEmpty()
-                        ? List.of(add + "   # with the prefix length that it had")
-                        : List.of(
-                                add + "   # with the prefix length that it had; and its old address on each of "
-                                        + Manager.names(known.others()) + " that has a new one, too",
-                                "docker node ls   # the leader comes back by itself within a minute");
-        return new Diagnosis(Reason.ADDRESS_CHANGED, moved.text(), steps);
+    private static Diagnosis addressChanged(LocalFacts.AddressChange change, NodeFacts facts) {
+        List<String> steps = facts.agentWithLeader().isPresent()
+                ? rejoinSteps(facts, LEAVE_SWARM)
+                : restoreAddressSteps(change, facts);
+        return new Diagnosis(Reason.ADDRESS_CHANGED, change.text(), steps);
     }
 
-    /** The steps to leave a working Swarm and join it again. */
-    private static List<String> rejoin(NodeFacts known, List<String> leave) {
-        String onManager =
-                "   # on " + (known.leading().isEmpty() ? "a manager where docker node ls answers" : known.leading());
+    private static List<String> restoreAddressSteps(LocalFacts.AddressChange change, NodeFacts facts) {
+        String prefixLength = change.lost() instanceof Inet6Address ? "/64" : "/24";
+        String addAddress = "ip addr add " + change.lost().getHostAddress() + prefixLength + " dev "
+                + change.interfaceName() + "   # with the prefix length that it had";
+        if (facts.otherManagers().isEmpty()) {
+            return List.of(addAddress);
+        }
+        return List.of(
+                addAddress + "; and its old address on each of " + Manager.names(facts.otherManagers())
+                        + " that has a new one, too",
+                "docker node ls   # the leader comes back by itself within a minute");
+    }
+
+    /** Returns the steps to leave a working Swarm and join it again as a manager. */
+    private static List<String> rejoinSteps(NodeFacts facts, List<String> leaveSteps) {
+        String onManager = "   # on " + facts.agentWithLeader().orElse("a manager where docker node ls answers");
         List<String> steps = new ArrayList<>();
-        steps.add("docker node demote " + id(known) + onManager + "; if this fails after a force, continue"
-                + (known.self() == null ? ". If there is no other manager, skip all steps and restore a backup" : ""));
-        steps.addAll(leave);
+        steps.add("docker node demote " + idOrPlaceholder(facts) + onManager + "; if this fails after a force, continue"
+                + (facts.self().isEmpty()
+                        ? ". If there is no other manager, skip all steps and restore a backup"
+                        : ""));
+        steps.addAll(leaveSteps);
         steps.addAll(List.of(
                 "docker swarm join-token manager" + onManager,
-                "docker swarm join --token TOKEN --advertise-addr " + address(known)
+                "docker swarm join --token TOKEN --advertise-addr " + addressOrPlaceholder(facts)
                         + " MANAGER:2377   # as printed there; add --listen-addr and --data-path-addr if this node had them",
-                "docker node inspect --pretty " + id(known) + onManager
+                "docker node inspect --pretty " + idOrPlaceholder(facts) + onManager
                         + "; give its labels and availability to the new node, with docker node update",
-                "docker node rm " + id(known) + onManager + ", once it is listed as Down"));
+                "docker node rm " + idOrPlaceholder(facts) + onManager + ", once it is listed as Down"));
         return steps;
     }
 
-    private static List<String> rejoinAsWorker(NodeFacts known, String nodeId) {
+    private static List<String> rejoinAsWorkerSteps(NodeFacts facts, String nodeId) {
         return List.of(
                 "docker node ls   # on a manager; go on only if it lists this node as Down, and the old address will not come back",
                 "docker swarm join-token worker   # on a manager",
                 "docker swarm leave --force   # stops the tasks of this host",
-                "docker swarm join --token TOKEN --advertise-addr " + address(known)
+                "docker swarm join --token TOKEN --advertise-addr " + addressOrPlaceholder(facts)
                         + " MANAGER:2377   # as printed there",
                 "docker node rm " + nodeId + "   # on a manager, after you have given its labels to the new node");
     }
 
-    private static String id(NodeFacts known) {
-        return known.self() == null ? "NODE" : known.self().id();
+    private static String idOrPlaceholder(NodeFacts facts) {
+        return facts.self().map(Manager::id).orElse("NODE");
     }
 
-    private static String address(NodeFacts known) {
-        Endpoint own = known.self() == null ? null : known.self().endpoint();
-        return known.moved() != null ? known.moved().now().getHostAddress() : own == null ? "ADDRESS" : own.host();
+    private static String addressOrPlaceholder(NodeFacts facts) {
+        return facts.addressChange()
+                .map(change -> change.now().getHostAddress())
+                .or(() -> facts.self().map(Manager::endpoint).map(Endpoint::host))
+                .orElse("ADDRESS");
     }
 }

@@ -19,60 +19,86 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Who heals: a MASTER, or the one host that it asks because it can't or has the older copy. */
+/**
+ * Selects the host that heals a lost quorum with {@code docker swarm init --force-new-cluster} (a force).
+ * Normally the VRRP MASTER heals. A MASTER that cannot heal, or whose Raft state is older than another
+ * survivor's, delegates to exactly one other agent, which then evaluates all {@link Conditions} itself.
+ */
 public final class Healers {
 
-    /** An agent misses the changes after its last poll, so equal versions may be different copies. The one that lacks some may refuse for ever. */
+    /**
+     * Orders agents from the oldest Raft state to the newest. An agent misses the changes after its last poll, so
+     * equal versions can hide different states. The length of the log breaks the tie, because a host with missing
+     * entries might refuse forever.
+     */
     static final Comparator<AgentReport> NEWEST = Comparator.comparing(AgentReport::lineage)
             .thenComparingLong(AgentReport::logEnd)
             .thenComparing(AgentReport::agent);
 
-    private static final Duration FIRST_NEWS_WITHIN = Duration.ofMinutes(1);
+    /** How long a newly started agent waits for the first report of another agent. */
+    private static final Duration FIRST_REPORT_TIMEOUT = Duration.ofMinutes(1);
 
     private Healers() {}
 
-    /** {@return whether another agent sees a leader, or is MASTER and can heal} Two MASTERs must not both leave it to the other. */
-    public static boolean canLeaveHealingToOthers(World world, boolean observes) {
-        // A host that never had a Swarm has none to compare with.
-        List<AgentReport> others =
-                world.memory().everInSwarm() ? world.agents(Hosts.PRESENT) : world.heard(Hosts.PRESENT);
-        return others.stream()
-                .anyMatch(report -> report.seesLeader()
-                        || (world.memory().everInSwarm()
-                                && !world.role().isMaster()
-                                && (observes ? report.master() : report.mayHeal())
-                                && report.runsWithoutLeader()));
-    }
-
-    /** {@return whether this host, which has no leader, should leave the addresses with their MASTER} */
-    public static boolean isInDoubt(World world) {
-        // On a busy host the engine answers before the channel is open.
-        boolean awaitsNews = !world.hosts().off()
-                && world.hosts().all().isEmpty()
-                && world.timers().started().isWithin(FIRST_NEWS_WITHIN, world.now());
+    /**
+     * Returns whether this host need not become MASTER in order to heal, because another agent reports a leader or
+     * is a MASTER that can heal. A MASTER never relies on another MASTER, or both could step back.
+     *
+     * @param observeOnly whether this host is in observe mode; then the other MASTER need not be able to heal
+     */
+    public static boolean canLeaveHealingToOthers(World world, boolean observeOnly) {
+        if (!world.memory().everInSwarm()) {
+            // This host has no cluster id to filter by, so a leader of any cluster counts.
+            return world.heard(Hosts.PRESENT).stream().anyMatch(AgentReport::seesLeader);
+        }
+        List<AgentReport> others = world.agents(Hosts.PRESENT);
+        if (others.stream().anyMatch(AgentReport::seesLeader)) {
+            return true;
+        }
         return !world.role().isMaster()
-                && (awaitsNews
-                        || world.timers().waiting().cutOffSince() != null
-                        || world.agents(Hosts.PRESENT).stream()
-                                .anyMatch(report -> report.master() && report.seesLeader()));
+                && others.stream()
+                        .filter(AgentReport::runsWithoutLeader)
+                        .anyMatch(report -> observeOnly ? report.master() : report.mayHeal());
     }
 
-    /** {@return since when it is up to this host: as MASTER, or because it is asked} */
+    /** Returns whether this host, which has no Swarm leader, should leave the VIPs with their current MASTER. */
+    public static boolean isInDoubt(World world) {
+        if (world.role().isMaster()) {
+            return false;
+        }
+        // On a busy host, Docker can respond before the channel to the other agents is open.
+        boolean awaitsFirstReport = !world.hosts().off()
+                && world.hosts().all().isEmpty()
+                && world.timers().started().isWithin(FIRST_REPORT_TIMEOUT, world.now());
+        boolean isCutOff = world.timers().waiting().cutOffSince() != null;
+        boolean masterHasLeader =
+                world.agents(Hosts.PRESENT).stream().anyMatch(report -> report.master() && report.seesLeader());
+        return awaitsFirstReport || isCutOff || masterHasLeader;
+    }
+
+    /**
+     * Returns since when this host has been responsible for healing, as MASTER or as a MASTER's delegate. Returns
+     * empty if it is not responsible.
+     */
     public static Optional<Moment> since(World world) {
         if (world.role().isMaster() || world.role().requests().isEmpty()) {
             return Optional.ofNullable(world.role().masterSince());
+        }
+        boolean otherMasterHeals = world.agents(SwarmSnapshot.MAX_AGE).stream()
+                .anyMatch(other -> isHealer(other) && other.lineage().compareTo(world.version()) >= 0);
+        if (otherMasterHeals) {
+            return Optional.empty();
         }
         return world.role().requests().stream()
                 .filter(request -> request.value().request() instanceof PeerRequest.Heal
                         && mayAsk(request.value().agent(), world))
                 .map(Timed::since)
-                .min(Moment::compareTo)
-                // Otherwise that MASTER heals, and only one may.
-                .filter(_ -> world.agents(SwarmSnapshot.MAX_AGE).stream()
-                        .noneMatch(other -> isHealer(other) && other.lineage().compareTo(world.version()) >= 0));
+                .min(Moment::compareTo);
     }
 
-    /** {@return whether that agent's request to heal counts} One that does not act makes no other host act either. */
+    /**
+     * Returns whether the agent's request to heal is valid. An agent in observe mode must not make another host act.
+     */
     public static boolean mayAsk(String agent, World world) {
         return world.hosts()
                 .named(agent)
@@ -80,14 +106,13 @@ public final class Healers {
                 .isPresent();
     }
 
-    /** {@return the one agent that this host asks to heal now} All conditions apply there. */
+    /** Returns the agent that this host asks to heal: a substitute, or else the survivor with a newer Raft state. */
     public static Optional<AgentReport> toAsk(World world) {
-        return deputy(world).or(() -> withNewerCopy(world));
+        return deputy(world).or(() -> findSurvivorWithNewerState(world));
     }
 
-    private static Optional<AgentReport> withNewerCopy(World world) {
+    private static Optional<AgentReport> findSurvivorWithNewerState(World world) {
         if (!world.engine().is(SwarmState.NO_LEADER) || since(world).isEmpty()) {
-
             return Optional.empty();
         }
         return NewestCopyHere.newest(world)
@@ -96,44 +121,54 @@ public final class Healers {
                 .filter(report -> report.state() == SwarmState.NO_LEADER && !mayHaveLeader(world));
     }
 
-    /** {@return the agent that is to heal because this MASTER can't} */
+    /** Returns the agent that should heal because this MASTER cannot; see {@link Obstacles}. */
     public static Optional<AgentReport> deputy(World world) {
         if (!world.role().isMaster() || world.hasLeader()) {
             return Optional.empty();
         }
-        // Only a manager that runs can be trusted to know its cluster.
+        // Filter the agents by cluster only if the local manager runs. Otherwise its cluster id may be stale.
         List<AgentReport> others = world.engine().is(SwarmState.NO_LEADER)
                 ? world.agents(SwarmSnapshot.MAX_AGE)
                 : world.heard(SwarmSnapshot.MAX_AGE);
-        // After a force of its own, this node can look like a worker or be down, and still come up as leader.
+        // After its own force, this node can appear as a worker or be down, and still come up as leader.
         boolean mayHaveForced = world.history().intent(world.now()) != null || Attempts.inARow(world) > 0;
         if (mayHaveForced || others.stream().anyMatch(other -> isHealer(other) || other.seesLeader())) {
             return Optional.empty();
         }
         return others.stream()
-                .filter(other -> other.intent() == Action.FORCE
-                        || (other.state() == SwarmState.NO_LEADER && other.obstacle() == null && !other.observes()))
-                .max(Comparator.comparing((AgentReport other) -> other.intent() == Action.FORCE)
-                        .thenComparing(NEWEST))
+                .filter(other -> isForcing(other) || isAbleToForce(other))
+                .max(Comparator.comparing(Healers::isForcing).thenComparing(NEWEST))
                 .filter(_ -> Obstacles.first(world) != null && !mayHaveLeader(world));
     }
 
+    private static boolean isForcing(AgentReport report) {
+        return report.intent() == Action.FORCE;
+    }
+
+    private static boolean isAbleToForce(AgentReport report) {
+        return report.state() == SwarmState.NO_LEADER && report.obstacle() == null && !report.observes();
+    }
+
+    /** Returns whether the other agent is a MASTER that may heal and has lost its leader too. */
     static boolean isHealer(AgentReport other) {
         return other.mayHeal() && other.runsWithoutLeader();
     }
 
-    /** The agent that is asked may not see what hides the managers here. */
+    /**
+     * Returns whether a leader may still exist elsewhere. This host checks before it delegates, because the delegate
+     * may not see the same signs of a hidden manager.
+     */
     private static boolean mayHaveLeader(World world) {
         return !world.knows(Evidence.needs(world))
                 || Stream.of(new NobodySeesLeader(), new NoManagerHidden())
-                        .anyMatch(condition -> condition.objection(world) != null);
+                        .anyMatch(condition -> condition.objection(world).isPresent());
     }
 
     public static Question.Ask request(AgentReport other) {
         return new Question.Ask(other.agent(), new PeerRequest.Heal());
     }
 
-    /** {@return what the asked agent says, as this host's plan} */
+    /** Converts the delegate's reply to the heal request into this host's plan. */
     public static Plan answerOf(AgentReport other, Reason reason, World world) {
         return switch (world.answer(request(other)).orElse(null)) {
             case null -> new Plan.Wait(reason, other.agent() + ": not asked yet", world.now());

@@ -3,9 +3,13 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/** Only a MASTER heals, or a host that a MASTER has asked to heal. */
+/**
+ * Allows {@code docker swarm init --force-new-cluster} only on the VRRP MASTER, or on the host to which a MASTER
+ * has delegated the heal (see {@link Healers}). The VRRP election thus keeps several surviving managers from
+ * each forming their own cluster.
+ */
 final class HostIsMaster implements OverridableCondition {
 
     @Override
@@ -14,7 +18,10 @@ final class HostIsMaster implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
-        return Healers.since(world).isPresent() ? null : new Plan.Nothing(Reason.NOT_MASTER, "");
+    public Optional<Plan> objection(World world) {
+        if (Healers.since(world).isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Plan.Nothing(Reason.NOT_MASTER, ""));
     }
 }

@@ -5,9 +5,13 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/** The engine itself must report that there is no leader. Any other answer, or no answer, forbids a force. */
+/**
+ * Allows {@code docker swarm init --force-new-cluster} only if Docker explicitly reports that the Swarm has no
+ * leader. Any other response, including a timeout, does not prove that the quorum is lost: the daemon may merely
+ * be overloaded.
+ */
 final class LeaderLost implements Condition {
 
     @Override
@@ -16,18 +20,18 @@ final class LeaderLost implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
+    public Optional<Plan> objection(World world) {
         SwarmSnapshot snapshot = world.engine().snapshot();
         if (snapshot == null) {
-            return new Plan.Wait(Reason.FIRST_LOOK, "", world.now());
+            return Optional.of(new Plan.Wait(Reason.FIRST_LOOK, "", world.now()));
         }
         return switch (snapshot.state()) {
-            case NO_LEADER -> null;
-            case HAS_LEADER -> new Plan.Nothing(Reason.HAS_LEADER, snapshot.detail());
-            case DOCKER_DOWN ->
-                snapshot.fault() == ConnectionFault.PERMISSION_DENIED
-                        ? refuse(Reason.SOCKET_NOT_PERMITTED, snapshot)
-                        : refuse(Reason.ENGINE_DOWN, snapshot);
+            case NO_LEADER -> Optional.empty();
+            case HAS_LEADER -> Optional.of(new Plan.Nothing(Reason.HAS_LEADER, snapshot.detail()));
+            case DOCKER_DOWN -> {
+                boolean permissionDenied = snapshot.fault() == ConnectionFault.PERMISSION_DENIED;
+                yield refuse(permissionDenied ? Reason.SOCKET_NOT_PERMITTED : Reason.ENGINE_DOWN, snapshot);
+            }
             case INACTIVE -> refuse(Reason.NOT_IN_SWARM, snapshot);
             case LOCKED -> refuse(Reason.SWARM_LOCKED, snapshot);
             case WORKER -> refuse(Reason.NOT_A_MANAGER, snapshot);
@@ -37,7 +41,7 @@ final class LeaderLost implements Condition {
         };
     }
 
-    private static Plan refuse(Reason reason, SwarmSnapshot snapshot) {
-        return new Plan.Refuse(reason, snapshot.detail());
+    private static Optional<Plan> refuse(Reason reason, SwarmSnapshot snapshot) {
+        return Optional.of(new Plan.Refuse(reason, snapshot.detail()));
     }
 }

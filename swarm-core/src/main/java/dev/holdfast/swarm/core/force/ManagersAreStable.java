@@ -6,13 +6,17 @@ import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Sightings;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/** Waits if managers appear or disappear while this node has no leader: another host may have healed. */
+/**
+ * Delays a force ({@code docker swarm init --force-new-cluster}) if managers appear or disappear while this node
+ * has no leader. Both can mean that another host has already forced. This node then rejoins by itself, and a
+ * second force would create a second cluster.
+ */
 final class ManagersAreStable implements OverridableCondition {
 
     @Override
@@ -21,40 +25,45 @@ final class ManagersAreStable implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
+    public Optional<Plan> objection(World world) {
         Duration hold = world.settings().heal().hold();
-        List<Sightings.Sighting> all =
-                List.copyOf(world.timers().sightings().managers().values());
-        List<Sightings.Sighting> answering = all.stream()
-                .filter(one -> one.answeredWithin(hold, world.now()))
-                .toList();
-        // A manager that returns may be back in the cluster after a force elsewhere. Then this node rejoins by itself,
-        // and a force would make a second cluster. A manager that has answered all the time has no leader either.
-        Plan returnGrace = graceAfter(answering.stream(), Sightings.Sighting::back, Reason.RETURN_GRACE, world);
-        // One manager went silent while another still answers. A force may have happened elsewhere: the old managers
-        // then close their ports for most of a minute and rejoin, and so will this node.
-        return returnGrace != null || answering.isEmpty()
-                ? returnGrace
-                : graceAfter(
-                        all.stream().filter(one -> !answering.contains(one)),
-                        Sightings.Sighting::answered,
-                        Reason.GONE_GRACE,
-                        world);
+        List<Sightings.Sighting> reachable = new ArrayList<>();
+        List<Sightings.Sighting> unreachable = new ArrayList<>();
+        for (Sightings.Sighting manager : world.timers().sightings().managers().values()) {
+            if (manager.answeredWithin(hold, world.now())) {
+                reachable.add(manager);
+            } else {
+                unreachable.add(manager);
+            }
+        }
+        if (reachable.isEmpty()) {
+            return Optional.empty();
+        }
+        // A manager that has just returned may have joined a cluster that was forced elsewhere.
+        Optional<Plan> afterReturn =
+                waitAfterLatest(reachable, manager -> Optional.ofNullable(manager.back()), Reason.RETURN_GRACE, world);
+        if (afterReturn.isPresent()) {
+            return afterReturn;
+        }
+        // After a force elsewhere, the old managers close their ports for most of a minute before they rejoin.
+        return waitAfterLatest(
+                unreachable, manager -> Optional.ofNullable(manager.answered()), Reason.GONE_GRACE, world);
     }
 
-    /** Waits for {@code boot-grace} after the latest of those events. */
-    private static @Nullable Plan graceAfter(
-            Stream<Sightings.Sighting> sightings,
-            Function<Sightings.Sighting, @Nullable Moment> event,
+    /** Returns a wait until {@code boot-grace} after the latest event of any manager, or empty if that has passed. */
+    private static Optional<Plan> waitAfterLatest(
+            List<Sightings.Sighting> managers,
+            Function<Sightings.Sighting, Optional<Moment>> eventTime,
             Reason reason,
             World world) {
-        return sightings
-                .flatMap(one -> Stream.ofNullable(OthersHadTimeToBoot.graceAfter(
-                        event.apply(one),
-                        reason,
-                        one.reporter().isEmpty() ? "" : ", as " + one.reporter() + " says",
-                        world)))
-                .max(Comparator.comparing(Plan.Wait::until))
-                .orElse(null);
+        List<Plan.Wait> waits = new ArrayList<>();
+        for (Sightings.Sighting manager : managers) {
+            String source = manager.reporter().isEmpty() ? "" : ", as " + manager.reporter() + " says";
+            eventTime
+                    .apply(manager)
+                    .flatMap(time -> OthersHadTimeToBoot.graceAfter(time, reason, source, world))
+                    .ifPresent(waits::add);
+        }
+        return waits.stream().max(Comparator.comparing(Plan.Wait::until)).map(Plan.class::cast);
     }
 }

@@ -14,9 +14,15 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
-/** Only the survivor with the newest state may force. */
+/**
+ * Allows a force ({@code docker swarm init --force-new-cluster}) only on the survivor with the newest Raft
+ * state. A force makes the local state the cluster's state, and Docker discards all changes that only other
+ * managers have.
+ *
+ * <p>States are compared by {@link StateVersion}: first by epoch, which each force increments, and then by Raft
+ * index.
+ */
 final class NewestCopyHere implements OverridableCondition {
 
     @Override
@@ -25,17 +31,18 @@ final class NewestCopyHere implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
+    public Optional<Plan> objection(World world) {
         return newest(world)
-                .map(host -> leaveTo(host, world))
-                .or(() -> unfitWithNewerCopy(world))
-                .or(() -> awayWithNewerCopy(world))
-                .orElse(null);
+                .map(host -> deferTo(host, world))
+                .or(() -> refuseIfBlockedHostIsNewer(world))
+                .or(() -> waitIfLostHostIsNewer(world));
     }
 
-    /** {@return the host with the newest copy, unless that is this one} This one wins a tie. */
+    /**
+     * Returns the host with the newest Raft state, or empty if no host's state is strictly newer than the local one.
+     */
     static Optional<Hosts.Host> newest(World world) {
-        // An agent that is silent for the hold time counts as gone.
+        // An agent that has not reported for the hold time counts as lost.
         return world.hosts().all().stream()
                 .filter(host -> host.heard().isWithin(SwarmSnapshot.MAX_AGE, world.now())
                         || host.heard().isWithin(world.settings().heal().hold(), world.now()))
@@ -44,17 +51,17 @@ final class NewestCopyHere implements OverridableCondition {
     }
 
     /**
-     * A later epoch always wins, because the result of a force must not be forked. A greater index wins only if that
-     * host can heal; otherwise a dead leader could never be replaced.
+     * Returns whether the agent's state takes precedence. A later epoch always does, because the result of a force
+     * must not be forked. A greater index does only if that host can heal; otherwise a dead leader could never be
+     * replaced.
      */
     private static boolean isNewer(AgentReport report, StateVersion own) {
+        boolean canHeal = report.runsWithoutLeader() && report.obstacle() == null;
         return report.lineage().epoch() > own.epoch()
-                || (report.runsWithoutLeader()
-                        && report.obstacle() == null
-                        && report.lineage().compareTo(own) > 0);
+                || (canHeal && report.lineage().compareTo(own) > 0);
     }
 
-    private static Plan leaveTo(Hosts.Host newer, World world) {
+    private static Plan deferTo(Hosts.Host newer, World world) {
         AgentReport report = newer.report();
         if (!newer.heard().isWithin(SwarmSnapshot.MAX_AGE, world.now())) {
             return refuse(
@@ -63,13 +70,13 @@ final class NewestCopyHere implements OverridableCondition {
         }
         return switch (report.state()) {
             case NO_LEADER -> Healers.answerOf(report, Reason.BETTER_CANDIDATE, world);
-            case DOCKER_DOWN, BROKEN -> needsRepair(report);
+            case DOCKER_DOWN, BROKEN -> refuseUntilRepaired(report);
             case null, default -> refuse(report, "its engine is " + report.state());
         };
     }
 
-    /** Finds a manager that kept working without this node, and can't heal. A force here would lose its changes. */
-    private static Optional<Plan> unfitWithNewerCopy(World world) {
+    /** Refuses if a manager kept working without this node but cannot heal. A force here would lose its changes. */
+    private static Optional<Plan> refuseIfBlockedHostIsNewer(World world) {
         StateVersion own = world.version();
         return world.agents(SwarmSnapshot.MAX_AGE).stream()
                 .filter(report -> SwarmState.isOutOfOrder(report.state()) || report.runsWithoutLeader())
@@ -77,22 +84,28 @@ final class NewestCopyHere implements OverridableCondition {
                         && report.lineage().index() > own.index()
                         && !onlySeemsNewer(report, world))
                 .findFirst()
-                .map(NewestCopyHere::needsRepair);
+                .map(NewestCopyHere::refuseUntilRepaired);
     }
 
-    /** Its agent may have polled later, or this agent has restarted. */
+    /**
+     * Returns whether the other agent's greater index may be an artifact of polling: that agent polled later than
+     * this one, or this agent has restarted and missed changes that Docker has on disk.
+     */
     private static boolean onlySeemsNewer(AgentReport other, World world) {
-        Moment stopped = world.now().minus(Duration.ofMillis(Math.clamp(other.stateMillis(), 0, Integer.MAX_VALUE)));
-        // A node's version is the index of the entry before the one that changed it. A leader's log may end with
-        // entries that nobody else has.
-        return (world.timers().waiting().hadLeader()
-                        && world.engine().leaderSeen().isWithin(Waiting.SAME_LOSS, stopped))
-                || (!world.engine().lastLeaderId().equals(world.nodeId())
-                        && LocalFacts.of(world).lastIndex() > other.lineage().index());
+        Moment otherStoppedAt =
+                world.now().minus(Duration.ofMillis(Math.clamp(other.stateMillis(), 0, Integer.MAX_VALUE)));
+        boolean lostLeaderTogether = world.timers().waiting().hadLeader()
+                && world.engine().leaderSeen().isWithin(Waiting.SAME_LOSS, otherStoppedAt);
+        // A former leader's log proves nothing, because it may end with entries that were never replicated.
+        boolean wasLeader = world.engine().lastLeaderId().equals(world.nodeId());
+        // The comparison is strict, because Docker's version of a change is the index of the entry before the change.
+        boolean localLogHasChange =
+                LocalFacts.of(world).lastIndex() > other.lineage().index();
+        return lostLeaderTogether || (!wasLeader && localLogHasChange);
     }
 
-    /** Another host may have healed the Swarm and been lost after that. It gets time to return. */
-    private static Optional<Plan> awayWithNewerCopy(World world) {
+    /** Waits up to {@code swarm.heal.patience} for a host that seems to have healed the Swarm and was then lost. */
+    private static Optional<Plan> waitIfLostHostIsNewer(World world) {
         Waiting waiting = world.timers().waiting();
         Moment until = waiting.since().plus(world.settings().heal().patience());
         return Optional.ofNullable(waiting.newerCopy())
@@ -100,12 +113,10 @@ final class NewestCopyHere implements OverridableCondition {
                 .map(sign -> new Plan.Wait(Reason.NEWER_COPY_AWAY, sign.text(), until));
     }
 
-    private static Plan needsRepair(AgentReport newer) {
-        Reason obstacle = newer.runsWithoutLeader() ? newer.obstacle() : null;
-        return refuse(
-                newer,
-                (obstacle == null ? "start or repair Docker there" : obstacle.text())
-                        + "; holdfast heal now gives its changes up");
+    private static Plan refuseUntilRepaired(AgentReport newer) {
+        Reason blocker = newer.runsWithoutLeader() ? newer.obstacle() : null;
+        String advice = blocker == null ? "start or repair Docker there" : blocker.text();
+        return refuse(newer, advice + "; holdfast heal now gives its changes up");
     }
 
     private static Plan refuse(AgentReport newer, String detail) {

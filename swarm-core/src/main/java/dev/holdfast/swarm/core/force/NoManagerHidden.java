@@ -6,11 +6,15 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
- * If a host answers but its raft port is blocked, a firewall (perhaps on this host) may hide a running manager. A
- * stopped engine would refuse the connection. A route that leaves the Swarm's interface hides a manager too.
+ * Refuses {@code docker swarm init --force-new-cluster} if the managers that may only be hidden from this host
+ * could complete a quorum.
+ *
+ * <p>A manager counts as hidden if its host responds but its Raft port is blocked. That points to a firewall,
+ * perhaps on this host, because a stopped Docker daemon would refuse the connection. A route that bypasses the
+ * Swarm's interface can hide a manager too.
  */
 final class NoManagerHidden implements OverridableCondition {
 
@@ -20,18 +24,20 @@ final class NoManagerHidden implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
-        for (List<Manager> view : world.membership().views()) {
-            List<Manager> hidden = view.stream()
+    public Optional<Plan> objection(World world) {
+        // The last leader and the local Docker daemon may list different managers, so check both lists.
+        for (List<Manager> otherManagers : world.membership().views()) {
+            List<Manager> hidden = otherManagers.stream()
                     .filter(manager -> Evidence.isHidden(manager, world))
                     .toList();
-            Quorum perhaps = Quorum.of(
-                    view,
+            Quorum possiblyAlive = Quorum.of(
+                    otherManagers,
                     manager -> hidden.contains(manager) || Evidence.answer(manager, world) != Evidence.Answer.SILENT);
-            if (!hidden.isEmpty() && perhaps.plus(true).holds()) {
-                return new Plan.Refuse(Reason.MANAGER_HIDDEN, Manager.names(hidden));
+            Quorum includingThisNode = possiblyAlive.plus(true);
+            if (!hidden.isEmpty() && includingThisNode.holds()) {
+                return Optional.of(new Plan.Refuse(Reason.MANAGER_HIDDEN, Manager.names(hidden)));
             }
         }
-        return null;
+        return Optional.empty();
     }
 }

@@ -3,9 +3,12 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/** A force makes some problems worse, above all a changed host address. See {@link Diagnosis}. */
+/**
+ * Refuses {@code docker swarm init --force-new-cluster} while this node has a problem that needs a manual repair
+ * (a {@link Diagnosis}). The command makes some of these problems worse, above all a changed host address.
+ */
 final class NoManualRepairNeeded implements Condition {
 
     @Override
@@ -14,10 +17,13 @@ final class NoManualRepairNeeded implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
-        Diagnosis diagnosis = world.hasLeader() ? null : Diagnosis.of(world);
-        return diagnosis == null || diagnosis.reason() == Reason.COPY_OLD
-                ? null
-                : new Plan.Refuse(diagnosis.reason(), diagnosis.detail());
+    public Optional<Plan> objection(World world) {
+        if (world.hasLeader()) {
+            return Optional.empty();
+        }
+        // An outdated Raft state is left to NotRestoredFromBackup, which the operator can override.
+        return Diagnosis.find(world)
+                .filter(diagnosis -> diagnosis.reason() != Reason.COPY_OLD)
+                .map(diagnosis -> new Plan.Refuse(diagnosis.reason(), diagnosis.detail()));
     }
 }

@@ -7,36 +7,34 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents a force while a quorum exists or can still form.
+ * Refuses a force ({@code docker swarm init --force-new-cluster}) while a quorum exists or can still form.
  *
- * <p>Let N be the number of managers that raft counts, Q = N/2 + 1 the quorum, and A the number of <em>other</em>
- * managers whose raft port answered recently. The condition holds only if {@code A + 1 < Q}.
+ * <p>Let N be the number of Raft members, Q = N/2 + 1 the quorum, and A the number of <em>other</em> managers
+ * that are alive. The condition holds only if {@code A + 1 < Q}.
  *
- * <p><b>Why {@code A + 1} and not {@code A}.</b> {@code A >= Q} is the case of a faulty node beside a healthy quorum
- * ({@link Reason#QUORUM_WITHOUT_US}). With {@code A + 1 = Q} the others are no quorum alone, but together with this
- * node they are, and raft elects a leader by itself, normally within 40 seconds. Example: the leader of three managers
- * is cut off, and both survivors see N = 3, Q = 2, A = 1. There a force would destroy the healthy pair. The other
- * survivor counts even if it also reports "no leader": it always does in the first seconds, and a quorum still forms.
+ * <p><b>Why this node counts.</b> {@code A >= Q} is the case of a faulty node beside a healthy quorum
+ * ({@link Reason#QUORUM_WITHOUT_US}). With {@code A + 1 = Q} the others form a quorum together with this node,
+ * and Raft elects a leader by itself, normally within 40 seconds. For example, if the leader of three managers
+ * is cut off, both survivors see N = 3, Q = 2, A = 1, and a force would destroy the healthy pair. The price is
+ * that nothing is forced if enough managers are alive but cannot elect, for example because one has a corrupt
+ * Raft log.
  *
- * <p><b>What it costs.</b> If enough managers answer but cannot elect (a raft log destroyed on one of them, say),
- * nothing is forced and the refusal says why. Services keep running without a leader.
+ * <p><b>Who is alive.</b> A manager is alive if its Raft port accepted a TCP connection within the configured
+ * hold time, so one lost packet does not matter. It counts even if it reports "no leader" too, as every survivor
+ * does at first. A refused connection does not count: the host is up, but Docker is down and cannot vote. The
+ * condition fails if a manager's address is unknown, because that manager could be alive.
  *
- * <p><b>Who counts as alive.</b> Every manager that accepted a TCP connection within the last {@code hold}, so one lost
- * packet does not matter. A manager that is up but has no leader listens too, and counts. A refused connection does not count: the host is up, but
- * its engine is down and cannot vote.
+ * <p><b>Which N.</b> The last leader's list of managers and the local daemon's list can disagree, for example if
+ * this node missed the removal of a manager. The longer list makes Q larger and the condition easier to meet, so
+ * the condition must hold for each list separately.
  *
- * <p><b>Which N.</b> The last leader's list and the engine's own can disagree (a manager was removed while this node
- * was not told). N from the longer list makes Q larger and the condition easier to meet, so it must hold for each list
- * separately. It fails if a manager's address is unknown, because that manager could be alive.
- *
- * <p><b>What it cannot see.</b> Managers on the far side of a partition appear dead. If they are a quorum there, only a
- * witness can tell; that is why {@code guarded} asks witnesses, and why a witness must be on the majority's side. If the others are really dead, the
- * same view is correct: N = 2, Q = 2, A = 0 is the two-node swarm that lost its leader's host.
+ * <p><b>Limits.</b> Managers on the far side of a network partition appear dead, even if they form a quorum
+ * there. {@link WitnessesAnswer} covers that case, provided that its witness host is on the majority's side.
  */
 final class NoQuorumAlive implements Condition {
 
@@ -46,53 +44,61 @@ final class NoQuorumAlive implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
+    public Optional<Plan> objection(World world) {
         if (!world.knows(Evidence.needs(world))) {
-            return new Plan.Wait(Reason.STALE_EVIDENCE, "the other managers were not asked yet", world.now());
+            return Optional.of(
+                    new Plan.Wait(Reason.STALE_EVIDENCE, "the other managers were not asked yet", world.now()));
         }
 
         List<Manager> others = world.membership().others();
         if (others.isEmpty()) {
-            return new Plan.Refuse(Reason.MANAGERS_UNKNOWN, "");
+            return Optional.of(new Plan.Refuse(Reason.MANAGERS_UNKNOWN, ""));
         }
-        List<Manager> unasked = others.stream()
+        List<Manager> unprobed = others.stream()
                 .filter(manager -> Evidence.answer(manager, world) == Evidence.Answer.NOT_ASKED)
                 .toList();
-        if (!unasked.isEmpty()) {
-            return new Plan.Refuse(Reason.MANAGER_NOT_PROBED, Manager.names(unasked));
+        if (!unprobed.isEmpty()) {
+            return Optional.of(new Plan.Refuse(Reason.MANAGER_NOT_PROBED, Manager.names(unprobed)));
         }
-        for (List<Manager> view : world.membership().views()) {
-            Quorum rest = new Quorum(view.size(), alive(view, world).size());
-            if (rest.plus(true).holds()) {
-                return new Plan.Refuse(
-                        rest.plus(false).holds() ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE,
-                        describeCounts(view, world));
+        for (List<Manager> managers : world.membership().views()) {
+            Quorum otherVotes =
+                    new Quorum(managers.size(), findAlive(managers, world).size());
+            boolean quorumWithOwnVote = otherVotes.plus(true).holds();
+            boolean quorumWithoutOwnVote = otherVotes.plus(false).holds();
+            if (quorumWithOwnVote) {
+                Reason reason = quorumWithoutOwnVote ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE;
+                return Optional.of(new Plan.Refuse(reason, describeCounts(managers, world)));
             }
         }
-        return null;
+        return Optional.empty();
     }
 
-    /** {@return a text that says how many managers answer, for each list of managers} */
+    /** Describes how many managers are alive, for each list of managers. */
     static String describeCounts(World world) {
         return world.membership().views().stream()
-                .map(view -> describeCounts(view, world))
+                .map(managers -> describeCounts(managers, world))
                 .distinct()
                 .collect(Collectors.joining("; "));
     }
 
-    private static String describeCounts(List<Manager> view, World world) {
-        List<Manager> alive = alive(view, world);
+    private static String describeCounts(List<Manager> managers, World world) {
+        List<Manager> alive = findAlive(managers, world);
         String names =
                 alive.stream().map(manager -> Evidence.name(manager, world)).collect(Collectors.joining(", "));
-        Quorum all = new Quorum(view.size(), alive.size()).plus(true);
+        Quorum quorum = new Quorum(managers.size(), alive.size()).plus(true);
         return "%d of %d other managers answer%s, quorum is %d of %d"
-                .formatted(alive.size(), view.size(), alive.isEmpty() ? "" : ": " + names, all.needed(), all.members());
+                .formatted(
+                        alive.size(),
+                        managers.size(),
+                        alive.isEmpty() ? "" : ": " + names,
+                        quorum.needed(),
+                        quorum.members());
     }
 
-    /** A manager that was not probed counts as alive. Entries with the same address count once. */
-    private static List<Manager> alive(List<Manager> view, World world) {
+    /** Returns the managers that are alive or were not probed. Entries with the same address count once. */
+    private static List<Manager> findAlive(List<Manager> managers, World world) {
         Set<Object> addresses = new HashSet<>();
-        return view.stream()
+        return managers.stream()
                 .filter(manager -> Evidence.answer(manager, world) != Evidence.Answer.SILENT)
                 .filter(manager -> addresses.add(manager.endpoint() == null ? manager.id() : manager.endpoint()))
                 .toList();

@@ -6,10 +6,14 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Order;
 import dev.holdfast.swarm.core.world.World;
+import java.util.Optional;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
-/** No agent may report a leader of this cluster. Only the agent of a known manager can block an operator's order. */
+/**
+ * Refuses {@code docker swarm init --force-new-cluster} while another agent reports a leader of this cluster,
+ * because then only this node has lost contact with the quorum. Against {@code holdfast heal now} only the
+ * agents of known managers count, so that a worker cannot block the operator.
+ */
 final class NobodySeesLeader implements Condition {
 
     @Override
@@ -18,13 +22,17 @@ final class NobodySeesLeader implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
-        String leaders = world.agents(SwarmSnapshot.MAX_AGE).stream()
+    public Optional<Plan> objection(World world) {
+        boolean operatorRequested = world.timers().order() == Order.HEAL;
+        String agentsWithLeader = world.agents(SwarmSnapshot.MAX_AGE).stream()
                 .filter(AgentReport::seesLeader)
                 .map(AgentReport::agent)
-                .filter(agent -> world.timers().order() != Order.HEAL || world.isManagerAgent(agent))
+                .filter(agent -> !operatorRequested || world.isManagerAgent(agent))
                 .distinct()
                 .collect(Collectors.joining(", "));
-        return leaders.isEmpty() ? null : new Plan.Refuse(Reason.PEER_SEES_LEADER, leaders);
+        if (agentsWithLeader.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Plan.Refuse(Reason.PEER_SEES_LEADER, agentsWithLeader));
     }
 }

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.time.Timed;
@@ -15,41 +16,49 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of this node besides the latest poll.
+ * The input of a {@link Diagnosis}: what the agent knows about this node besides Docker's latest state.
  *
- * @param self this node as the last leader listed it; null if none ever did
- * @param others the other managers as the last leader listed them
- * @param leading another agent that sees a leader of this cluster, by name; empty if none is known
- * @param withNewerCopy another agent whose manager runs without a leader and has a copy that may be newer, by name; empty if none is known
- * @param moved null unless this host has another address than the one by which the Swarm knows it
- * @param missing how many raft entries this agent has seen that its engine's copy lacks
- * @param forcedInVain whether the last force failed and no leader was seen since
- * @param diskFull whether Docker's disk has no room for another file of raft's log
- * @param liveRestore whether the engine has {@code live-restore}; newer engines accept it by a reload, also in a Swarm
- * @param dataFolder where Docker keeps its data
+ * @param self this node in the list of managers; empty if it is not known as a manager
+ * @param otherManagers the other managers, as the last leader listed them
+ * @param agentWithLeader the name of another agent that reports a leader of this cluster while this node has
+ *     none
+ * @param agentWithNewerState the name of another agent whose manager runs without a leader and may have a newer
+ *     Raft state
+ * @param addressChange present if this host no longer has the address by which the Swarm knows it
+ * @param missingRaftEntries how many Raft entries this agent has seen that the log on disk lacks, as after a
+ *     restore from a backup
+ * @param forceFailed whether the last {@code docker swarm init --force-new-cluster} failed and the node has not
+ *     recovered
+ * @param diskFull whether Docker's disk has no room for another Raft log file
+ * @param liveRestore whether Docker has {@code live-restore} enabled; newer daemons accept it on a reload even
+ *     in a Swarm, but then cannot start a Swarm node
+ * @param dataFolder Docker's data root
  */
 record NodeFacts(
-        @Nullable Manager self,
-        List<Manager> others,
-        String leading,
-        String withNewerCopy,
-        LocalFacts.@Nullable AddressChange moved,
-        long missing,
-        boolean forcedInVain,
+        Optional<Manager> self,
+        List<Manager> otherManagers,
+        Optional<String> agentWithLeader,
+        Optional<String> agentWithNewerState,
+        Optional<LocalFacts.AddressChange> addressChange,
+        long missingRaftEntries,
+        boolean forceFailed,
         boolean diskFull,
         boolean liveRestore,
         String dataFolder) {
-    /** After a force, an engine can look like a worker for most of a minute before it leads. */
-    private static final Duration FORCE_SETTLES = Duration.ofMinutes(2);
+    /** After a force, Docker can report the node as a worker for most of a minute before it becomes leader. */
+    private static final Duration FORCE_SETTLE_TIME = Duration.ofMinutes(2);
 
-    /** A node that starts allocates a new file for raft's log. */
+    /** Size of the Raft log file that a manager allocates when it starts. */
     private static final long RAFT_FILE_BYTES = 64_000_000;
 
-    /** {@return true if there is surely nothing to diagnose} That is asked several times in each round. */
+    /**
+     * Returns true if there is certainly nothing to diagnose. This is a fast path, because the diagnosis runs
+     * several times in each reconciliation round.
+     */
     static boolean areHarmless(World world) {
         Engine.Reading poll = Objects.requireNonNull(world.engine().poll()).value();
         LocalFacts local = LocalFacts.of(world);
@@ -66,28 +75,31 @@ record NodeFacts(
     static NodeFacts of(World world) {
         Timed<Engine.Reading> poll = Objects.requireNonNull(world.engine().poll());
         LocalFacts local = LocalFacts.of(world);
-        Copy copy = world.memory().copy();
+        Copy raftState = world.memory().copy();
+        long missingRaftEntries = world.engine().is(SwarmState.NO_LEADER) ? raftState.missingIn(local.lastIndex()) : 0;
+        // An inactive node without Raft data has left the Swarm on purpose.
+        boolean seemsStuck =
+                world.engine().is(SwarmState.INACTIVE) ? local.lastIndex() > 0 : poll.heldFor(FORCE_SETTLE_TIME);
+        boolean forceFailed = hasLastForceFailed(world) && seemsStuck;
+        boolean diskFull = local.freeBytes() < RAFT_FILE_BYTES;
         return new NodeFacts(
-                world.ownManager().orElse(null),
+                world.ownManager(),
                 Manager.without(world.managers(), world.nodeId()),
-                otherAgent(world, AgentReport::seesLeader),
-                // A manager may not have learned the epoch of another one's force. So the index counts too.
-                otherAgent(
+                findAgentIfLeaderless(world, AgentReport::seesLeader),
+                findAgentIfLeaderless(
                         world,
-                        report -> report.runsWithoutLeader()
-                                && (report.lineage().compareTo(copy.version()) >= 0
-                                        || report.lineage().index()
-                                                >= copy.version().index())),
-                local.moved(),
-                world.engine().is(SwarmState.NO_LEADER) ? copy.missingIn(local.lastIndex()) : 0,
-                // An inactive node without raft data has left on purpose.
-                hasLastForceFailed(world)
-                        && (world.engine().is(SwarmState.INACTIVE)
-                                ? local.lastIndex() > 0
-                                : poll.heldFor(FORCE_SETTLES)),
-                local.freeBytes() < RAFT_FILE_BYTES,
+                        report -> report.runsWithoutLeader() && mayBeNewer(report.lineage(), raftState.version())),
+                Optional.ofNullable(local.moved()),
+                missingRaftEntries,
+                forceFailed,
+                diskFull,
                 poll.value().liveRestore(),
                 world.memory().dataFolder());
+    }
+
+    /** Also compares the bare Raft index, because a manager's agent may have missed that a force raised the epoch. */
+    private static boolean mayBeNewer(StateVersion other, StateVersion own) {
+        return other.compareTo(own) >= 0 || other.index() >= own.index();
     }
 
     private static boolean hasLastForceFailed(World world) {
@@ -98,13 +110,13 @@ record NodeFacts(
                 .isPresent();
     }
 
-    private static String otherAgent(World world, Predicate<AgentReport> wanted) {
-        return world.hasLeader()
-                ? ""
-                : world.agents(SwarmSnapshot.MAX_AGE).stream()
-                        .filter(wanted)
-                        .map(AgentReport::agent)
-                        .findFirst()
-                        .orElse("");
+    private static Optional<String> findAgentIfLeaderless(World world, Predicate<AgentReport> filter) {
+        if (world.hasLeader()) {
+            return Optional.empty();
+        }
+        return world.agents(SwarmSnapshot.MAX_AGE).stream()
+                .filter(filter)
+                .map(AgentReport::agent)
+                .findFirst();
     }
 }

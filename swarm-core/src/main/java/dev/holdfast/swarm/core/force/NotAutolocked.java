@@ -5,9 +5,12 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/** The engine answers a force of an autolocked Swarm with an error, and takes the node out of it. */
+/**
+ * Refuses {@code docker swarm init --force-new-cluster} on a Swarm with autolock enabled. Docker would fail the
+ * command and remove the node from the Swarm.
+ */
 final class NotAutolocked implements Condition {
 
     @Override
@@ -16,10 +19,11 @@ final class NotAutolocked implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
+    public Optional<Plan> objection(World world) {
         ClusterFacts cluster = world.cluster();
-        // Only a leader tells the settings. An agent that has never seen one goes by the node's key.
-        boolean locks = cluster == null ? LocalFacts.of(world).keyEncrypted() : cluster.autolock();
-        return locks ? new Plan.Refuse(Reason.AUTOLOCK, "") : null;
+        // Docker reports the setting only while there is a leader. An agent that has never seen a leader checks
+        // whether the node's key is encrypted instead.
+        boolean autolocked = cluster == null ? LocalFacts.of(world).keyEncrypted() : cluster.autolock();
+        return autolocked ? Optional.of(new Plan.Refuse(Reason.AUTOLOCK, "")) : Optional.empty();
     }
 }

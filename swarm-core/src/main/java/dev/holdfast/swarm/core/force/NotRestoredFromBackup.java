@@ -3,9 +3,13 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/** A force from an old backup would lose later changes that another manager may still have. */
+/**
+ * Refuses {@code docker swarm init --force-new-cluster} if the Raft log on disk is older than what this agent
+ * has already seen, as after a restore from a backup. The command would discard the later changes, which another
+ * manager may still have.
+ */
 final class NotRestoredFromBackup implements OverridableCondition {
 
     @Override
@@ -14,10 +18,9 @@ final class NotRestoredFromBackup implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
-        Diagnosis diagnosis = Diagnosis.of(world);
-        return diagnosis != null && diagnosis.reason() == Reason.COPY_OLD
-                ? new Plan.Refuse(diagnosis.reason(), diagnosis.detail())
-                : null;
+    public Optional<Plan> objection(World world) {
+        return Diagnosis.find(world)
+                .filter(diagnosis -> diagnosis.reason() == Reason.COPY_OLD)
+                .map(diagnosis -> new Plan.Refuse(diagnosis.reason(), diagnosis.detail()));
     }
 }

@@ -15,64 +15,77 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What keeps this host from healing, however long it waits. Findings, the report and the choice of a healer share it. */
+/**
+ * Finds the local problems that keep this host from healing a lost quorum however long it waits, such as
+ * autolock or a read-only state directory. The blockers are shown to the operator and reported to the other
+ * agents, and {@link Healers} uses them to choose another host.
+ */
 public final class Obstacles {
-    /** No election, no start of a node and no write takes so long. */
-    private static final Duration STUCK_AFTER = Duration.ofMinutes(2);
+    /** Time after which an election, the start of a node or a disk write counts as stuck. */
+    private static final Duration STUCK_TIMEOUT = Duration.ofMinutes(2);
 
-    private static final List<Condition> OF_THIS_HOST =
+    private static final List<Condition> LOCAL_CONDITIONS =
             List.of(new NotAutolocked(), new AddressToAdvertise(), new WitnessesAnswer());
 
     private Obstacles() {}
 
-    /** {@return those of a manager that runs, besides a {@link Diagnosis}} They can be known while there is a leader. */
+    /**
+     * Returns the refusals that would prevent this running manager from healing, apart from a {@link Diagnosis}.
+     * They can be detected in advance, while the Swarm still has a leader.
+     */
     public static List<Plan> ofManager(World world) {
-        List<Plan> found = new ArrayList<>();
-        Optional.ofNullable(ofFolder(world)).ifPresent(found::add);
-        for (Condition condition : OF_THIS_HOST) {
-            if (condition.objection(world) instanceof Plan.Refuse refusal) {
-                found.add(refusal);
-            }
+        List<Plan> blockers = new ArrayList<>();
+        checkStateDirectory(world).ifPresent(blockers::add);
+        for (Condition condition : LOCAL_CONDITIONS) {
+            condition.objection(world).filter(Plan.Refuse.class::isInstance).ifPresent(blockers::add);
         }
-        return found;
+        return blockers;
     }
 
-    /** {@return why another host must heal in its place; null if none must} */
     public static @Nullable Reason first(World world) {
+        return findFirstBlocker(world).orElse(null);
+    }
+
+    /** Returns why another host must heal instead of this one, or empty if there is no such reason. */
+    public static Optional<Reason> findFirstBlocker(World world) {
         Timed<Engine.Reading> poll = world.engine().poll();
         if (poll == null) {
-            return null;
+            return Optional.empty();
         }
-        Diagnosis diagnosis = Diagnosis.of(world);
-        if (diagnosis != null) {
-            return diagnosis.reason();
+        Optional<Diagnosis> diagnosis = Diagnosis.find(world);
+        if (diagnosis.isPresent()) {
+            return diagnosis.map(Diagnosis::reason);
         }
-        if (new LeaderLost().objection(world) instanceof Plan.Refuse state) {
-            boolean passes =
+        if (new LeaderLost().objection(world).orElse(null) instanceof Plan.Refuse refusal) {
+            boolean isTransient =
                     world.engine().is(SwarmState.ELECTING) || world.engine().is(SwarmState.STARTING);
-            return passes && !poll.heldFor(STUCK_AFTER) ? null : state.reason();
+            return isTransient && !poll.heldFor(STUCK_TIMEOUT) ? Optional.empty() : Optional.of(refusal.reason());
         }
-        // A silent witness says that this side of the network must not heal at all.
-        return ofManager(world).stream()
-                .map(Plan::reason)
-                .filter(reason -> reason != Reason.WITNESS_SILENT)
-                .findFirst()
-                .orElse(
-                        world.engine().is(SwarmState.NO_LEADER)
-                                        && !world.memory().tasks().nodeId().equals(world.nodeId())
-                                ? Reason.DATA_UNKNOWN
-                                : null);
+        for (Plan blocker : ofManager(world)) {
+            // An unreachable witness (by default the gateway) means that no host on this side of the network may heal.
+            if (blocker.reason() != Reason.WITNESS_SILENT) {
+                return Optional.of(blocker.reason());
+            }
+        }
+        boolean knowsTaskPlacement = world.memory().tasks().nodeId().equals(world.nodeId());
+        if (world.engine().is(SwarmState.NO_LEADER) && !knowsTaskPlacement) {
+            return Optional.of(Reason.DATA_UNKNOWN);
+        }
+        return Optional.empty();
     }
 
-    private static @Nullable Plan ofFolder(World world) {
+    /** Returns a refusal if the agent cannot write its journal, which must precede every action. */
+    private static Optional<Plan> checkStateDirectory(World world) {
         Timed<Storage> disk = world.answers().to(new Question.Disk()).orElse(null);
         Timed<Engine.Reading> poll = world.engine().poll();
-        Moment checked = disk == null ? world.timers().started() : disk.seen();
-        if (poll != null && !checked.isWithin(STUCK_AFTER, poll.seen())) {
-            return new Plan.Refuse(Reason.STATE_NOT_SAVED, "its disk hangs");
+        Moment lastChecked = disk == null ? world.timers().started() : disk.seen();
+        if (poll != null && !lastChecked.isWithin(STUCK_TIMEOUT, poll.seen())) {
+            return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, "its disk hangs"));
         }
-        return disk != null && disk.value().state() == Storage.State.UNUSABLE
-                ? new Plan.Refuse(Reason.STATE_NOT_SAVED, disk.value().detail())
-                : null;
+        if (disk != null && disk.value().state() == Storage.State.UNUSABLE) {
+            return Optional.of(
+                    new Plan.Refuse(Reason.STATE_NOT_SAVED, disk.value().detail()));
+        }
+        return Optional.empty();
     }
 }

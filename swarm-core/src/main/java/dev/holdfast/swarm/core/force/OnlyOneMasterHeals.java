@@ -7,12 +7,15 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
- * Only one host may heal. With several virtual addresses, several hosts can be MASTER, and two forces would split the
- * cluster permanently. The newest copy wins, then the smallest node id. A manager that answers while its agent does not
- * also blocks the force, because it may be about to force.
+ * Ensures that only one host runs {@code docker swarm init --force-new-cluster} (a force). With several VIPs,
+ * several hosts can be VRRP MASTER, and two forces would split the cluster permanently. The MASTER with the
+ * newest Raft state wins, and the smallest node id breaks a tie.
+ *
+ * <p>A manager that is alive while its agent does not report also blocks the force, because that agent may be
+ * about to force.
  */
 final class OnlyOneMasterHeals implements OverridableCondition {
 
@@ -22,28 +25,30 @@ final class OnlyOneMasterHeals implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
-
+    public Optional<Plan> objection(World world) {
         for (AgentReport other : world.agents(SwarmSnapshot.MAX_AGE)) {
-            if (Healers.isHealer(other) && goesFirst(other, world.version(), world.nodeId())) {
-                return new Plan.Refuse(Reason.OTHER_MASTER, other.agent());
+            if (Healers.isHealer(other) && takesPrecedence(other, world.version(), world.nodeId())) {
+                return Optional.of(new Plan.Refuse(Reason.OTHER_MASTER, other.agent()));
             }
         }
         for (Manager manager : world.membership().others()) {
-            if (Evidence.answers(manager, world)
-                    && !world.hosts()
-                            .of(manager)
-                            .filter(host -> host.heard().isWithin(SwarmSnapshot.MAX_AGE, world.now())
-                                    && Evidence.isAt(manager, host.report().nodeId(), world))
-                            .isPresent()) {
-                return new Plan.Refuse(Reason.AGENT_NOT_ASKED, Evidence.name(manager, world));
+            if (Evidence.answers(manager, world) && !hasReportingAgent(manager, world)) {
+                return Optional.of(new Plan.Refuse(Reason.AGENT_NOT_ASKED, Evidence.name(manager, world)));
             }
         }
-        return null;
+        return Optional.empty();
     }
 
-    private static boolean goesFirst(AgentReport other, StateVersion own, String nodeId) {
-        int newer = other.lineage().compareTo(own);
-        return newer > 0 || (newer == 0 && other.nodeId().compareTo(nodeId) < 0);
+    private static boolean hasReportingAgent(Manager manager, World world) {
+        return world.hosts()
+                .of(manager)
+                .filter(host -> host.heard().isWithin(SwarmSnapshot.MAX_AGE, world.now()))
+                .filter(host -> Evidence.isAt(manager, host.report().nodeId(), world))
+                .isPresent();
+    }
+
+    private static boolean takesPrecedence(AgentReport other, StateVersion ownVersion, String ownNodeId) {
+        int comparison = other.lineage().compareTo(ownVersion);
+        return comparison > 0 || (comparison == 0 && other.nodeId().compareTo(ownNodeId) < 0);
     }
 }

@@ -7,10 +7,14 @@ import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Waiting;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/** {@code boot-grace}: if this host or its engine has just started, the others may be starting too. */
+/**
+ * Delays {@code docker swarm init --force-new-cluster} by {@code swarm.heal.boot-grace} after this host or its
+ * Docker daemon has started without finding a leader. After a power cut the other managers are probably still
+ * booting, and they may have a newer Raft state.
+ */
 final class OthersHadTimeToBoot implements OverridableCondition {
 
     @Override
@@ -19,29 +23,31 @@ final class OthersHadTimeToBoot implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
+    public Optional<Plan> objection(World world) {
         Waiting waiting = world.timers().waiting();
-        Stream<Moment> boot = world
-                .answers()
-                .to(new Question.Local())
-                .filter(_ -> !waiting.hadLeader())
-                .map(local -> Moment.earlier(
-                        world.timers().started(),
-                        local.seen().minus(local.value().uptime())))
-                .stream();
-        Moment start = Stream.concat(boot, Stream.ofNullable(waiting.start().pendingSince()))
+        Optional<Moment> hostBoot = waiting.hadLeader() ? Optional.empty() : findBootTime(world);
+        Optional<Moment> dockerStart = Optional.ofNullable(waiting.start().pendingSince());
+        return Stream.concat(hostBoot.stream(), dockerStart.stream())
                 .max(Moment::compareTo)
-                .orElse(null);
-        return graceAfter(start, Reason.BOOT_GRACE, "", world);
+                .flatMap(start -> graceAfter(start, Reason.BOOT_GRACE, "", world));
     }
 
-    static Plan.@Nullable Wait graceAfter(@Nullable Moment event, Reason reason, String source, World world) {
+    /** Derives the boot time from the host's uptime. The result is never later than the start of this agent. */
+    private static Optional<Moment> findBootTime(World world) {
+        return world.answers()
+                .to(new Question.Local())
+                .map(facts -> facts.seen().minus(facts.value().uptime()))
+                .map(bootTime -> Moment.earlier(world.timers().started(), bootTime));
+    }
+
+    /** Returns a wait until {@code boot-grace} after the event, or empty if that time has passed. */
+    static Optional<Plan.Wait> graceAfter(Moment event, Reason reason, String detailSuffix, World world) {
         Duration grace = world.settings().heal().bootGrace();
-        if (event == null || !event.isWithin(grace, world.now())) {
-            return null;
+        if (!event.isWithin(grace, world.now())) {
+            return Optional.empty();
         }
         Moment until = event.plus(grace);
-        return new Plan.Wait(
-                reason, Math.ceilDiv(until.since(world.now()).toMillis(), 1000) + " s left" + source, until);
+        long secondsLeft = Math.ceilDiv(until.since(world.now()).toMillis(), 1000);
+        return Optional.of(new Plan.Wait(reason, secondsLeft + " s left" + detailSuffix, until));
     }
 }

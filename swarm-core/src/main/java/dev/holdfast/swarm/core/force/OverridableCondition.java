@@ -1,4 +1,8 @@
 package dev.holdfast.swarm.core.force;
 
-/** A delay or precaution that an operator's order overrides. Never a condition that prevents damage. */
+/**
+ * Marks a precondition of {@code docker swarm init --force-new-cluster} that an operator can skip with
+ * {@code holdfast heal now}. Only delays and precautions are overridable. A condition that prevents certain
+ * damage implements {@link Condition} directly.
+ */
 interface OverridableCondition extends Condition {}

@@ -5,9 +5,13 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/** Checks that this host is not cut off from the Swarm's network. */
+/**
+ * Allows {@code docker swarm init --force-new-cluster} only if every {@link Witness} responds. A witness is an
+ * outside host on the Swarm's network, by default the gateway. If a witness is unreachable, this host may be the
+ * one that is cut off, while the other managers still have a quorum.
+ */
 final class WitnessesAnswer implements OverridableCondition {
 
     @Override
@@ -16,24 +20,28 @@ final class WitnessesAnswer implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
+    public Optional<Plan> objection(World world) {
         for (Witness witness : world.settings().heal().effectiveWitnesses()) {
             Witness.Answer answer =
                     world.answer(new Question.AskWitness(witness)).orElse(null);
             if (answer == null) {
-                return new Plan.Wait(Reason.STALE_EVIDENCE, witness + " was not asked", world.now());
+                return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, witness + " was not asked", world.now()));
             }
-            Reason refusal = switch (answer.outcome()) {
-                case ANSWERED -> null;
-                case SILENT -> Reason.WITNESS_SILENT;
-                case ABSENT -> Reason.NO_WITNESS;
-                case SELF -> Reason.WITNESS_IS_SELF;
-                case ELSEWHERE -> Reason.WITNESS_ELSEWHERE;
-            };
-            if (refusal != null) {
-                return new Plan.Refuse(refusal, answer.detail());
+            Optional<Reason> refusal = refusalFor(answer.outcome());
+            if (refusal.isPresent()) {
+                return Optional.of(new Plan.Refuse(refusal.get(), answer.detail()));
             }
         }
-        return null;
+        return Optional.empty();
+    }
+
+    private static Optional<Reason> refusalFor(Witness.Outcome outcome) {
+        return switch (outcome) {
+            case ANSWERED -> Optional.empty();
+            case SILENT -> Optional.of(Reason.WITNESS_SILENT);
+            case ABSENT -> Optional.of(Reason.NO_WITNESS);
+            case SELF -> Optional.of(Reason.WITNESS_IS_SELF);
+            case ELSEWHERE -> Optional.of(Reason.WITNESS_ELSEWHERE);
+        };
     }
 }

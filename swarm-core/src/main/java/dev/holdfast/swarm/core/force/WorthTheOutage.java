@@ -8,11 +8,14 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
- * A force stops every service container of this host for half a minute. So wait up to {@code patience} if no stopped service needs a leader, or if a
- * host that left on purpose may return. If no service runs, a force interrupts nothing.
+ * Delays a force ({@code docker swarm init --force-new-cluster}) that would cost more than it gains, because a
+ * force stops every service container on this host for half a minute.
+ *
+ * <p>The condition waits up to {@code swarm.heal.patience} in two cases: a host that was stopped on purpose may
+ * return, or services are running and no stopped service needs a leader.
  */
 final class WorthTheOutage implements OverridableCondition {
 
@@ -22,30 +25,34 @@ final class WorthTheOutage implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(World world) {
+    public Optional<Plan> objection(World world) {
         if (!world.engine().is(SwarmState.NO_LEADER)) {
-            return null;
+            return Optional.empty();
         }
         Outage outage = Outage.of(world, world.engine().leaderSeen());
-        List<String> expected = outage.expectedBack();
+        List<String> hostsExpectedBack = outage.expectedBack();
         Moment since = world.timers().waiting().since();
-        if (!expected.isEmpty()) {
-            // A MASTER that leaves on purpose gets the whole time, even if this host lost the leader long ago.
+        if (!hostsExpectedBack.isEmpty()) {
+            // If the previous MASTER was stopped on purpose, count from the takeover, even if this host lost its
+            // leader long before.
             since = Moment.later(since, Healers.since(world).orElse(since));
         }
         Moment until = since.plus(world.settings().heal().patience());
         if (!world.now().isBefore(until)) {
-            return null;
+            return Optional.empty();
         }
-        if (!expected.isEmpty()) {
-            return new Plan.Wait(Reason.EXPECTED_BACK, String.join(", ", expected), until);
+        if (!hostsExpectedBack.isEmpty()) {
+            return Optional.of(new Plan.Wait(Reason.EXPECTED_BACK, String.join(", ", hostsExpectedBack), until));
         }
-        return (outage.running() == 0 && outage.here() == 0) || outage.needsLeader()
-                ? null
-                : new Plan.Wait(Reason.SERVICES_RUN, outage.text() + describeSilentManagers(world), until);
+        boolean nothingToInterrupt = outage.running() == 0 && outage.here() == 0;
+        if (nothingToInterrupt || outage.needsLeader()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Plan.Wait(Reason.SERVICES_RUN, outage.text() + describeUnreachableManagers(world), until));
     }
 
-    private static String describeSilentManagers(World world) {
+    private static String describeUnreachableManagers(World world) {
         String names = Manager.names(world.membership().others().stream()
                 .filter(manager -> !Evidence.answers(manager, world))
                 .toList());

@@ -27,21 +27,25 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Ends Holdfast's drain of a node once the node is ready and its old tasks have ended. A host that was only cut off still runs them: a new
- * task would share their volumes, and their shutdown would remove its overlay network. Any manager does this, because the host that
- * drained the node may be gone.
+ * Makes a node that Holdfast drained during a {@link Recovery} active again, once the node is ready and its old
+ * tasks have ended.
+ *
+ * <p>A host that was only cut off from the network still runs its old tasks. A new task would share their
+ * volumes, and their shutdown would remove the new task's overlay network. Every manager applies this rule,
+ * because the host that drained the node may be gone.
  */
 final class Activate implements Rule {
-    /** Docker may never report the end of a task. */
+    /** Timeout for old tasks, because Docker may never report the end of a task. */
     private static final Duration MAX_WAIT_FOR_TASKS = Duration.ofSeconds(30);
 
+    /** Longer timeout for old tasks that write to local data. */
     private static final Duration MAX_WAIT_FOR_WRITERS = Duration.ofMinutes(5);
-    /** A restart that does not come must not keep the node empty. */
+    /** Timeout for a pending restart of Docker on the node, so that the node does not stay drained forever. */
     private static final Duration MAX_WAIT_FOR_RESTART = Duration.ofSeconds(90);
-    /** Only the host that drained a node knows whether a restart is still to come, so it goes first. */
-    private static final Duration FOREIGN_DRAIN = Duration.ofMinutes(1);
+    /** Delay before this host ends another host's drain. Only that host knows whether a restart is still pending. */
+    private static final Duration FOREIGN_DRAIN_GRACE = Duration.ofMinutes(1);
 
-    private static final Duration URGENT = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Override
     public Plan decide(World world) {
@@ -50,42 +54,49 @@ final class Activate implements Rule {
         if (workload == null) {
             return waiting;
         }
-        List<Plan.Act> wishes = new ArrayList<>();
-        for (SwarmNode node : candidates(world)) {
-            Optional<Moment> drained = drainedByThisHost(node.id(), world);
-            Moment ready = world.timers().nodes().healthSince(node);
-            Moment since = Moment.later(ready, drained.orElse(ready));
-            Moment tasksEnded = since.plus(waitForOldTasks(node, workload, world));
+        List<Plan.Act> actions = new ArrayList<>();
+        for (SwarmNode node : readyDrainedNodes(world)) {
+            Optional<Moment> drainedAt = findOwnDrainTime(node.id(), world);
+            Moment readySince = world.timers().nodes().healthSince(node);
+            Moment since = Moment.later(readySince, drainedAt.orElse(readySince));
+            Moment tasksDeadline = since.plus(waitForOldTasks(node, workload, world));
             if (!node.id().equals(world.nodeId())) {
-                // An agent that has just started has not heard the node's own list of tasks yet.
-                tasksEnded = Moment.later(tasksEnded, world.timers().started().plus(SwarmSnapshot.MAX_AGE));
+                // A newly started agent has not yet received the task list from the node's own agent.
+                tasksDeadline =
+                        Moment.later(tasksDeadline, world.timers().started().plus(SwarmSnapshot.MAX_AGE));
             }
             if (awaitsRestart(node, world) && since.isWithin(MAX_WAIT_FOR_RESTART, world.now())) {
                 waiting = new Plan.Wait(Reason.RECOVERING, node.name(), since.plus(MAX_WAIT_FOR_RESTART));
-            } else if (world.now().isBefore(tasksEnded)) {
-                waiting = new Plan.Wait(Reason.OLD_TASKS_RUN, node.name(), tasksEnded);
+            } else if (world.now().isBefore(tasksDeadline)) {
+                waiting = new Plan.Wait(Reason.OLD_TASKS_RUN, node.name(), tasksDeadline);
             } else {
-                wishes.add(
-                        drained.isPresent() ? 0 : wishes.size(),
-                        new Plan.Act(new Call.Activate(node.id()), Reason.OLD_TASKS_ENDED, node.name()));
+                Plan.Act activate = new Plan.Act(new Call.Activate(node.id()), Reason.OLD_TASKS_ENDED, node.name());
+                // This host's own drains come first, because they have no grace period.
+                if (drainedAt.isPresent()) {
+                    actions.addFirst(activate);
+                } else {
+                    actions.addLast(activate);
+                }
             }
         }
-        return wishes.isEmpty() ? waiting : Rule.firstWithinLimit(wishes, world);
+        return actions.isEmpty() ? waiting : Rule.firstWithinLimit(actions, world);
     }
 
-    private static List<SwarmNode> candidates(World world) {
+    private static List<SwarmNode> readyDrainedNodes(World world) {
         return world.nodes().stream()
                 .filter(node -> node.isDrainedByHoldfast() && node.isReady())
                 .toList();
     }
 
-    private static Optional<Moment> drainedByThisHost(String nodeId, World world) {
-        Moment polled = Objects.requireNonNull(world.engine().poll()).asked();
+    /** Returns when this host drained the node, or empty if the current drain was made by another host. */
+    private static Optional<Moment> findOwnDrainTime(String nodeId, World world) {
+        Moment polledAt = Objects.requireNonNull(world.engine().poll()).asked();
         for (History.Entry entry : world.history().entries().reversed()) {
-            if (entry.result() == Result.SUCCESS
+            boolean activatedBeforePoll = entry.result() == Result.SUCCESS
                     && entry.call().equals(new Call.Activate(nodeId))
-                    && !polled.isBefore(entry.ended())) {
-                break;
+                    && !polledAt.isBefore(entry.ended());
+            if (activatedBeforePoll) {
+                return Optional.empty();
             }
             if (entry.wasMade()
                     && entry.call() instanceof Call.Drain drain
@@ -105,44 +116,47 @@ final class Activate implements Rule {
                 .isPresent();
     }
 
-    /** {@return how long to wait at most for the tasks that still run on a drained node; zero if none does} */
+    /** Returns how long to wait at most for the tasks that still run on a drained node, or zero if none runs. */
     static Duration waitForOldTasks(SwarmNode node, Workload workload, World world) {
-        Set<String> running = workload.tasks().stream()
+        Set<String> runningServices = workload.tasks().stream()
                 .filter(task -> task.nodeId().equals(node.id())
                         && (task.state().equals("running") || task.state().equals("starting")))
                 .map(SwarmTask::serviceId)
                 .collect(Collectors.toCollection(HashSet::new));
-        // Only the node's agent knows of a task that an overruled majority has started there.
-        boolean unreported = false;
+        // The leader does not know the tasks that a leader on the other side of a partition started on the node. Only
+        // the node's agent reports those.
+        boolean taskListPending = false;
         for (AgentReport report : world.heard(Hosts.PRESENT)) {
             if (report.nodeId().equals(node.id()) && report.runningServices() != null) {
-                running.addAll(report.runningServices());
+                runningServices.addAll(report.runningServices());
             } else if (report.nodeId().equals(node.id())) {
-                // The agent lists its tasks only once it has noticed that its old leader is gone.
-                unreported |= report.seesLeader()
+                // The agent lists its tasks only after it has noticed that its old leader is gone.
+                taskListPending |= report.seesLeader()
                         && !report.leaderId().equals(world.engine().lastLeaderId());
             }
         }
-        if (running.isEmpty() && !unreported) {
+        if (runningServices.isEmpty() && !taskListPending) {
             return Duration.ZERO;
         }
         if (node.id().equals(world.nodeId())) {
             world.value(new Question.Containers())
                     .map(TaskContainer::runningServices)
-                    .ifPresent(running::retainAll);
+                    .ifPresent(runningServices::retainAll);
         }
-        boolean writes =
-                workload.services().stream().anyMatch(service -> service.localData() && running.contains(service.id()));
-        return writes ? MAX_WAIT_FOR_WRITERS : MAX_WAIT_FOR_TASKS;
+        boolean writesLocalData = workload.services().stream()
+                .anyMatch(service -> service.localData() && runningServices.contains(service.id()));
+        return writesLocalData ? MAX_WAIT_FOR_WRITERS : MAX_WAIT_FOR_TASKS;
     }
 
     @Override
     public List<Need> needs(World world) {
-        return candidates(world).isEmpty() ? List.of() : List.of(new Need(new Question.Services(), URGENT));
+        return readyDrainedNodes(world).isEmpty()
+                ? List.of()
+                : List.of(new Need(new Question.Services(), POLL_INTERVAL));
     }
 
     @Override
-    public Duration grace(Plan.Act wish, World world) {
-        return drainedByThisHost(wish.subject(), world).isPresent() ? Duration.ZERO : FOREIGN_DRAIN;
+    public Duration grace(Plan.Act action, World world) {
+        return findOwnDrainTime(action.subject(), world).isPresent() ? Duration.ZERO : FOREIGN_DRAIN_GRACE;
     }
 }

@@ -12,30 +12,40 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.Hosts;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Whether this manager is outside of its Swarm, by the word of the agents that see a leader.
+ * Determines for {@link Rejoin} whether this manager has dropped out of its Swarm and must leave and join again.
+ * The local Docker daemon cannot know that, so the detector asks the agents that have a leader how their leader
+ * lists this node.
  *
- * <p><b>A demoted node stays a worker</b>: only a call changes a role, so it was meant. A node that is no longer listed was removed on
- * purpose too, unless the cluster was forced since: the forced copy may never have had it.
+ * <p>A demoted node stays a worker, because a role changes only on purpose. A node that is no longer listed was
+ * removed on purpose too, unless there was a force ({@code docker swarm init --force-new-cluster}) since: the
+ * forced Raft state may never have contained the node.
  *
- * <p><b>A fork</b> is a copy that a force left behind, so its epoch is lower. One with several managers is a working quorum, and is
- * kept. Two forces in turn give two forks of the same epoch, of which one yields.
+ * <p>Each force increments the cluster's <em>epoch</em>. A <em>fork</em> is a Raft state that lives on beside
+ * the forced one, with a lower epoch. A fork with several managers is a working quorum and is kept. Two
+ * independent forces produce two forks with the same epoch, of which one rejoins the other.
  *
- * @param speakers the agents to ask, the newest copy first
+ * @param seen the latest state of the local Docker daemon
+ * @param own this node as a leader last listed it
+ * @param leaders the reports of the agents that have a leader of this cluster
+ * @param speakers the agents that represent a leader other than this node's, highest epoch first
  */
 record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders, List<AgentReport> speakers) {
 
+    /** The result of the detection. */
     sealed interface Verdict {}
 
+    /** The node must not leave now; the plan gives the reason. */
     record Stays(Plan plan) implements Verdict {}
 
-    /** @param agent the one that says so */
+    /** The node has dropped out, according to the named agent. */
     record Outside(Reason cause, String agent) implements Verdict {
         boolean isFork() {
             return cause == Reason.STALE_FORK || cause == Reason.SECOND_FORK;
@@ -44,158 +54,180 @@ record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders,
 
     static DroppedOut of(World world, SwarmSnapshot seen) {
         OwnNode own = world.memory().roles().own();
-        boolean mayBeOutside = switch (seen.state()) {
+        boolean mayHaveDroppedOut = switch (seen.state()) {
             case WORKER, BROKEN -> own.manager();
             case HAS_LEADER, NO_LEADER, ELECTING -> true;
             case DOCKER_DOWN, STARTING, LOCKED, INACTIVE -> false;
         };
-        Leaders leaders = mayBeOutside && hearsOfAnotherLeader(world) ? Leaders.of(world, own) : new Leaders(List.of());
-        return new DroppedOut(
-                world,
-                seen,
-                own,
-                leaders,
-                leaders.all().isEmpty()
-                        ? List.of()
-                        : leaders.speakers(world.engine()
-                                .withLeader()
-                                .flatMap(SwarmSnapshot::leader)
-                                .map(Manager::id)));
+        Leaders leaders =
+                mayHaveDroppedOut && isOtherLeaderReported(world) ? Leaders.of(world, own) : new Leaders(List.of());
+        if (leaders.all().isEmpty()) {
+            return new DroppedOut(world, seen, own, leaders, List.of());
+        }
+        Optional<String> ownLeaderId =
+                world.engine().withLeader().flatMap(SwarmSnapshot::leader).map(Manager::id);
+        return new DroppedOut(world, seen, own, leaders, leaders.speakers(ownLeaderId));
     }
 
-    private static boolean hearsOfAnotherLeader(World world) {
-        Engine engine = world.engine();
+    private static boolean isOtherLeaderReported(World world) {
         return world.hosts().all().stream()
-                .anyMatch(host -> host.report().seesLeader()
-                        && !(engine.is(SwarmState.HAS_LEADER)
-                                && !engine.lastLeaderId().isEmpty()
-                                && host.report().leaderId().equals(engine.lastLeaderId())));
+                .map(Hosts.Host::report)
+                .anyMatch(report -> report.seesLeader() && !hasSameLeader(report, world.engine()));
     }
 
-    Question.Ask question(AgentReport speaker) {
-        return new Question.Ask(speaker.agent(), new PeerRequest.Standing(own.id()));
+    private static boolean hasSameLeader(AgentReport report, Engine docker) {
+        return docker.is(SwarmState.HAS_LEADER)
+                && !docker.lastLeaderId().isEmpty()
+                && report.leaderId().equals(docker.lastLeaderId());
+    }
+
+    Question.Ask question(AgentReport peer) {
+        return new Question.Ask(peer.agent(), new PeerRequest.Standing(own.id()));
     }
 
     Verdict verdict() {
         if (speakers.isEmpty() && world.hasLeader()) {
             return new Stays(Plan.allWell());
         }
-        if (speakers.stream()
-                .anyMatch(speaker -> world.answer(question(speaker)).isEmpty())) {
+        if (speakers.stream().anyMatch(peer -> world.answer(question(peer)).isEmpty())) {
             return new Stays(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));
         }
-        // The word of one that counts this node as its own beats all others.
-        List<AgentReport> heeded = speakers.stream()
-                .filter(speaker -> standing(speaker).filter(NodeStatus::belongs).isPresent())
+        // An agent whose leader lists this node as a regular member overrides all other agents.
+        List<AgentReport> decidingAgents = speakers.stream()
+                .filter(peer -> reportedStatus(peer).filter(NodeStatus::belongs).isPresent())
                 .findFirst()
                 .map(List::of)
                 .orElse(speakers);
         return switch (seen.state()) {
             case DOCKER_DOWN, STARTING, LOCKED -> notReady();
             case INACTIVE ->
-                own.id().isEmpty() ? fine(Reason.NEVER_A_MANAGER, "") : fine(Reason.ON_PURPOSE, "in no swarm");
-            // It leaves only if every answer gives a reason to.
-            case WORKER, BROKEN ->
-                heeded.stream()
-                        .map(speaker -> standing(speaker)
-                                .map(status -> withoutRaft(speaker, status))
-                                .orElseGet(this::unanswered))
-                        .min(Comparator.comparing(Outside.class::isInstance))
-                        .orElseGet(this::unanswered);
-            case ELECTING, NO_LEADER, HAS_LEADER ->
-                heeded.stream()
-                        .findFirst()
-                        .flatMap(speaker -> standing(speaker).map(status -> withCopy(speaker, status)))
-                        .orElseGet(() -> world.hasLeader() ? new Stays(Plan.allWell()) : notReady());
+                own.id().isEmpty()
+                        ? nothingToDo(Reason.NEVER_A_MANAGER, "")
+                        : nothingToDo(Reason.ON_PURPOSE, "in no swarm");
+            case WORKER, BROKEN -> verdictWithoutRaftState(decidingAgents);
+            case ELECTING, NO_LEADER, HAS_LEADER -> verdictWithRaftState(decidingAgents);
         };
     }
 
-    private Optional<NodeStatus> standing(AgentReport speaker) {
-        return world.answer(question(speaker)).orElse(null)
-                                instanceof PeerReply.Standing(String cluster, NodeStatus status)
-                        && cluster.equals(own.clusterId())
-                ? Optional.of(status)
-                : Optional.empty();
+    /** Decides for a node whose manager no longer runs. The node rejoins only if every reply gives a reason to. */
+    private Verdict verdictWithoutRaftState(List<AgentReport> agents) {
+        List<Verdict> verdicts = new ArrayList<>();
+        for (AgentReport agent : agents) {
+            Verdict verdict = reportedStatus(agent)
+                    .map(status -> interpretStatus(agent, status))
+                    .orElseGet(this::verdictWithoutReply);
+            if (verdict instanceof Stays) {
+                return verdict;
+            }
+            verdicts.add(verdict);
+        }
+        return verdicts.isEmpty() ? verdictWithoutReply() : verdicts.getFirst();
     }
 
-    private Verdict unanswered() {
+    /** Decides for a running manager. Only the reply of the first agent, which has the highest epoch, counts. */
+    private Verdict verdictWithRaftState(List<AgentReport> agents) {
+        return agents.stream()
+                .findFirst()
+                .flatMap(agent -> reportedStatus(agent).map(status -> compareRaftStates(agent, status)))
+                .orElseGet(() -> world.hasLeader() ? new Stays(Plan.allWell()) : notReady());
+    }
+
+    /** Returns how the agent's leader lists this node, or empty without a valid reply for this cluster. */
+    private Optional<NodeStatus> reportedStatus(AgentReport agent) {
+        PeerReply reply = world.answer(question(agent)).orElse(null);
+        if (reply instanceof PeerReply.Standing(String clusterId, NodeStatus status)
+                && clusterId.equals(own.clusterId())) {
+            return Optional.of(status);
+        }
+        return Optional.empty();
+    }
+
+    private Verdict verdictWithoutReply() {
         if (seen.state() == SwarmState.BROKEN && seen.nodeId().isEmpty()) {
             return refuse(Reason.ZOMBIE, seen.detail());
         }
-        return own.manager()
-                ? refuse(
-                        world.hosts().configured() == 0 ? Reason.PEER_CHANNEL_MISSING : Reason.NO_SURVIVOR,
-                        seen.detail())
-                : fine(Reason.NEVER_A_MANAGER, "");
+        if (!own.manager()) {
+            return nothingToDo(Reason.NEVER_A_MANAGER, "");
+        }
+        boolean hasPeerChannel = world.hosts().configured() != 0;
+        return refuse(hasPeerChannel ? Reason.NO_SURVIVOR : Reason.PEER_CHANNEL_MISSING, seen.detail());
     }
 
-    private Verdict withoutRaft(AgentReport speaker, NodeStatus status) {
-        boolean error = seen.state() == SwarmState.BROKEN;
+    private Verdict interpretStatus(AgentReport peer, NodeStatus status) {
+        boolean broken = seen.state() == SwarmState.BROKEN;
         return switch (status.kind()) {
-            case REACHABLE -> fine(Reason.LEADER_REACHES_IT, source(speaker));
-            case WORKER -> fine(Reason.ON_PURPOSE, source(speaker));
-            case LIMBO -> new Outside(error ? Reason.ERROR : Reason.LIMBO, speaker.agent());
-            case ABSENT ->
-                status.demoted() || speaker.lineage().epoch() <= own.epoch()
-                        ? fine(Reason.ON_PURPOSE, "no longer listed, " + source(speaker))
-                        : new Outside(Reason.EVICTED, speaker.agent());
-            // With an error it can't start its raft. Otherwise it may be about to.
-            case UNREACHABLE ->
-                error
-                        ? new Outside(Reason.ERROR, speaker.agent())
-                        : new Stays(new Plan.Wait(Reason.GRACE, "raft still counts this node", world.now()));
+            case REACHABLE -> nothingToDo(Reason.LEADER_REACHES_IT, describeSource(peer));
+            case WORKER -> nothingToDo(Reason.ON_PURPOSE, describeSource(peer));
+            case LIMBO -> new Outside(broken ? Reason.ERROR : Reason.LIMBO, peer.agent());
+            case ABSENT -> {
+                boolean forcedSince = peer.lineage().epoch() > own.epoch();
+                if (forcedSince && !status.demoted()) {
+                    yield new Outside(Reason.EVICTED, peer.agent());
+                }
+                yield nothingToDo(Reason.ON_PURPOSE, "no longer listed, " + describeSource(peer));
+            }
+            case UNREACHABLE -> {
+                // A broken node cannot start Raft again. Any other node may be about to.
+                if (broken) {
+                    yield new Outside(Reason.ERROR, peer.agent());
+                }
+                yield new Stays(new Plan.Wait(Reason.GRACE, "raft still counts this node", world.now()));
+            }
         };
     }
 
-    private Verdict withCopy(AgentReport speaker, NodeStatus status) {
+    private Verdict compareRaftStates(AgentReport peer, NodeStatus status) {
         if (status.kind() == NodeStatus.Kind.REACHABLE) {
             return new Stays(Plan.allWell());
         }
         long ownEpoch = world.version().epoch();
-        long theirEpoch = speaker.lineage().epoch();
-        if (theirEpoch > ownEpoch) {
+        long peerEpoch = peer.lineage().epoch();
+        if (peerEpoch > ownEpoch) {
             // Unreachable managers count too: they may return soon.
-            return world.hasLeader()
-                            && seen.managers().size() > 1
-                            && world.settings().heal().rejoin() != HealConfig.RejoinMode.FORCE
-                    ? refuse(
-                            Reason.FORK_IS_A_QUORUM,
-                            seen.managers().size() + " managers; a newer copy is there, " + source(speaker))
-                    : new Outside(Reason.STALE_FORK, speaker.agent());
+            boolean isWorkingQuorum = world.hasLeader() && seen.managers().size() > 1;
+            if (isWorkingQuorum && world.settings().heal().rejoin() != HealConfig.RejoinMode.FORCE) {
+                return refuse(
+                        Reason.FORK_IS_A_QUORUM,
+                        seen.managers().size() + " managers; a newer copy is there, " + describeSource(peer));
+            }
+            return new Outside(Reason.STALE_FORK, peer.agent());
         }
         if (!world.hasLeader()) {
-            // With equal epochs there was no force, and a leader's majority has all that this copy has.
-            return theirEpoch == ownEpoch
-                            && seen.state() == SwarmState.NO_LEADER
-                            && !status.belongs()
-                            && Rejoin.newAddress(world, own).isPresent()
-                    ? new Outside(Reason.ADDRESS_CHANGED, speaker.agent())
-                    : notReady();
+            // With equal epochs there was no force, so the leader has every change that this node has.
+            boolean cutOffByNewAddress = peerEpoch == ownEpoch
+                    && seen.state() == SwarmState.NO_LEADER
+                    && !status.belongs()
+                    && Rejoin.newAddress(world, own).isPresent();
+            return cutOffByNewAddress ? new Outside(Reason.ADDRESS_CHANGED, peer.agent()) : notReady();
         }
-        if (theirEpoch < ownEpoch) {
-            return fine(Reason.AS_IT_SHOULD_BE, speaker.agent() + " has an older copy");
+        if (peerEpoch < ownEpoch) {
+            return nothingToDo(Reason.AS_IT_SHOULD_BE, peer.agent() + " has an older copy");
         }
-        return ownEpoch > 0 && yieldsTo(speaker, status)
-                ? new Outside(Reason.SECOND_FORK, speaker.agent())
-                : refuse(Reason.FORKS_OF_EQUAL_AGE, "the other one is that of " + speaker.agent());
+        if (ownEpoch > 0 && losesTieBreak(peer, status)) {
+            return new Outside(Reason.SECOND_FORK, peer.agent());
+        }
+        return refuse(Reason.FORKS_OF_EQUAL_AGE, "the other one is that of " + peer.agent());
     }
 
     /**
-     * A single manager yields to several, or to a single one with a smaller id. So both never leave. If the other raft still counts
-     * this node, the force was only here, and Docker is about to discard the other copy.
+     * Breaks the tie between two forks with the same epoch, so that they never both leave. A single manager loses
+     * against several managers, or against a single manager with a smaller node id.
      */
-    private boolean yieldsTo(AgentReport other, NodeStatus status) {
+    private boolean losesTieBreak(AgentReport other, NodeStatus status) {
+        // If the other Raft group still contains this node, only this node forced, and Docker will discard the other
+        // state by itself.
+        boolean removedByOtherForce = status.kind() == NodeStatus.Kind.LIMBO
+                || (status.kind() == NodeStatus.Kind.ABSENT && !status.demoted());
         return world.engine().leadsAlone()
-                && (status.kind() == NodeStatus.Kind.LIMBO
-                        || (status.kind() == NodeStatus.Kind.ABSENT && !status.demoted()))
+                && removedByOtherForce
                 && (leaders.isShared(other) || other.leaderId().compareTo(seen.nodeId()) < 0);
     }
 
     private Verdict notReady() {
-        return fine(Reason.ENGINE_NOT_READY, seen.state().name());
+        return nothingToDo(Reason.ENGINE_NOT_READY, seen.state().name());
     }
 
-    private static Verdict fine(Reason reason, String detail) {
+    private static Verdict nothingToDo(Reason reason, String detail) {
         return new Stays(new Plan.Nothing(reason, detail));
     }
 
@@ -203,8 +235,8 @@ record DroppedOut(World world, SwarmSnapshot seen, OwnNode own, Leaders leaders,
         return new Stays(new Plan.Refuse(reason, detail));
     }
 
-    /** Names the source, because it may lie. */
-    private static String source(AgentReport speaker) {
-        return "as " + speaker.agent() + " says";
+    /** Names the agent that a statement comes from, because this host cannot verify the statement. */
+    private static String describeSource(AgentReport peer) {
+        return "as " + peer.agent() + " says";
     }
 }

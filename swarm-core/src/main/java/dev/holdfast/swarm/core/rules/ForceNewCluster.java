@@ -14,7 +14,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Makes this node the only manager if the quorum is lost for good, or asks the host that should. */
+/**
+ * Heals a lost quorum with {@code docker swarm init --force-new-cluster}, which makes this node the only
+ * manager. If another host should heal instead (see {@link Healers}), the rule sends that host a request. An
+ * operator's {@code holdfast heal now} is never delegated.
+ *
+ * @param conditions the preconditions of the command; {@link Conditions#ALL} except in tests
+ */
 public record ForceNewCluster(List<Condition> conditions) implements Rule {
     @Override
     public Plan decide(World world) {
@@ -22,15 +28,15 @@ public record ForceNewCluster(List<Condition> conditions) implements Rule {
             return Conditions.order(conditions, world);
         }
         return Healers.deputy(world)
-                .map(deputy -> Healers.answerOf(deputy, Reason.OTHER_HOST_HEALS, world))
+                .map(substitute -> Healers.answerOf(substitute, Reason.OTHER_HOST_HEALS, world))
                 .orElseGet(() -> Conditions.decide(conditions, world));
     }
 
     @Override
     public List<Need> needs(World world) {
-        Optional<AgentReport> asked = world.timers().order() == Order.HEAL ? Optional.empty() : Healers.toAsk(world);
-        List<Need> needs = new ArrayList<>(Evidence.needs(world));
-        asked.ifPresent(other -> needs.add(new Need(Healers.request(other), Evidence.URGENT)));
-        return needs;
+        Optional<AgentReport> delegate = world.timers().order() == Order.HEAL ? Optional.empty() : Healers.toAsk(world);
+        List<Need> requests = new ArrayList<>(Evidence.needs(world));
+        delegate.ifPresent(other -> requests.add(new Need(Healers.request(other), Evidence.URGENT)));
+        return requests;
     }
 }

@@ -9,46 +9,53 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The other agents that see a leader of one cluster.
+ * The current reports of the other agents that have a leader of this node's cluster. A manager that has dropped
+ * out uses them to choose the agents to ask. After {@code docker swarm init --force-new-cluster}, one cluster
+ * can have several leaders, each with its own Raft state.
  *
- * @param all the newest copy first; within a copy, the agent beside the leader first
+ * @param all the reports, ordered by descending epoch (the number of such forces); within an epoch, agents that
+ *     run on a leader come first
  */
 record Leaders(List<AgentReport> all) {
     static Leaders of(World world, OwnNode own) {
+        Comparator<AgentReport> highestEpochFirst =
+                Comparator.comparingLong(report -> -report.lineage().epoch());
         return new Leaders(world.heard(SwarmSnapshot.MAX_AGE).stream()
                 .filter(report -> report.seesLeader() && world.hosts().counts(report.agent()))
                 .filter(report -> own.cluster() != null && report.clusterId().equals(own.clusterId()))
-                .sorted(Comparator.comparingLong(
-                                (AgentReport report) -> -report.lineage().epoch())
-                        .thenComparing(report -> !isBesideLeader(report)))
+                .sorted(highestEpochFirst.thenComparing(report -> !runsOnLeader(report)))
                 .toList());
     }
 
-    /** {@return one agent for each leader but that one} If several claim to be beside it, one lies, so all of them speak. */
-    List<AgentReport> speakers(Optional<String> ownLeader) {
+    /**
+     * Returns one agent for each leader other than this node's, preferably the agent on the leader's host. If
+     * several agents claim to run there, all are returned, because the false claim cannot be identified.
+     */
+    List<AgentReport> speakers(Optional<String> ownLeaderId) {
         return all.stream()
-                .filter(report -> !ownLeader.equals(Optional.of(report.leaderId())))
-                .filter(report -> isBesideLeader(report) || standsIn(report))
+                .filter(report -> !ownLeaderId.equals(Optional.of(report.leaderId())))
+                .filter(report -> runsOnLeader(report) || isFallbackRepresentative(report))
                 .toList();
     }
 
-    /** {@return whether several managers share that agent's copy} */
-    boolean isShared(AgentReport copy) {
-        return sharing(copy).size() > 1;
+    /** Returns whether another agent has the same leader as the given agent. */
+    boolean isShared(AgentReport report) {
+        return withSameLeader(report).size() > 1;
     }
 
-    private boolean standsIn(AgentReport report) {
-        List<AgentReport> group = sharing(report);
-        return group.getFirst().equals(report) && group.stream().noneMatch(Leaders::isBesideLeader);
+    /** Returns whether the agent is the first follower of a leader whose own agent does not report. */
+    private boolean isFallbackRepresentative(AgentReport report) {
+        List<AgentReport> group = withSameLeader(report);
+        return group.getFirst().equals(report) && group.stream().noneMatch(Leaders::runsOnLeader);
     }
 
-    private List<AgentReport> sharing(AgentReport copy) {
+    private List<AgentReport> withSameLeader(AgentReport report) {
         return all.stream()
-                .filter(other -> other.leaderId().equals(copy.leaderId()))
+                .filter(other -> other.leaderId().equals(report.leaderId()))
                 .toList();
     }
 
-    private static boolean isBesideLeader(AgentReport report) {
+    private static boolean runsOnLeader(AgentReport report) {
         return report.nodeId().equals(report.leaderId());
     }
 }

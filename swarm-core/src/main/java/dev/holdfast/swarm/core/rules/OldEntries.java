@@ -20,100 +20,109 @@ import dev.holdfast.swarm.core.world.Readmission;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clears away the former entry of a host that joins again. It would stay in the list for ever, and a manager's still counts in raft.
+ * Removes the old entry from {@code docker node ls} when a host leaves and joins again under a new node id.
+ * Docker would keep the entry forever, and an old manager entry would still count towards the Raft quorum.
  *
- * <p>Before the join, a manager that is asked to readmit it demotes an entry that is in the way. Afterwards the MASTER demotes and removes
- * an entry that is down while another one with the same host name and address is ready: an address has only one engine.
+ * <p>Before the join, the manager that is asked to readmit the host demotes the old entry if it endangers the
+ * quorum. After the join, the VRRP MASTER demotes and removes an entry that is down while another entry with the
+ * same host name and address is ready, because one address has only one Docker daemon.
  */
 public final class OldEntries implements Rule {
-    /** How long a change must have been in effect before the next one. */
-    private static final Duration STABLE = Duration.ofSeconds(30);
+    /** How long a node's state must have been stable before the rule acts on it. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(30);
 
-    /** A node that joins is heard within seconds. */
-    private static final Duration NEVER_CAME = Duration.ofMinutes(10);
-    /** Two nodes that were ready together for longer are two hosts behind one NAT. */
+    /** Time after which a join counts as failed. A joining node normally sends a heartbeat within seconds. */
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(10);
+    /** Two entries that were both ready for longer than this are different hosts behind one NAT. */
     private static final Duration MAX_OVERLAP = Duration.ofMinutes(5);
 
     @Override
     public List<Need> needs(World world) {
-        return Readmission.leaving(world).isEmpty() ? List.of() : List.of(new Need(new Question.Services(), STABLE));
+        return Readmission.leaving(world).isEmpty()
+                ? List.of()
+                : List.of(new Need(new Question.Services(), SETTLE_TIME));
     }
 
     @Override
     public Plan decide(World world) {
-        SwarmSnapshot seen = world.engine().withLeader().orElse(null);
-        Plan first = Plan.allWell();
-        if (seen == null || world.settings().heal().rejoin() == HealConfig.RejoinMode.OFF) {
-            return first;
+        SwarmSnapshot snapshot = world.engine().withLeader().orElse(null);
+        Plan fallback = Plan.allWell();
+        if (snapshot == null || world.settings().heal().rejoin() == HealConfig.RejoinMode.OFF) {
+            return fallback;
         }
         Set<String> leaving = Readmission.leaving(world);
-        for (SwarmNode node : seen.nodes()) {
-            Plan plan = leaving.contains(node.id()) ? beforeJoin(world, node) : afterJoin(world, seen, node);
+        for (SwarmNode node : snapshot.nodes()) {
+            Plan plan =
+                    leaving.contains(node.id()) ? planBeforeJoin(world, node) : planAfterJoin(world, snapshot, node);
             if (plan instanceof Plan.Act act && !world.isOverLimit(act.call())) {
                 return act;
             }
-            first = first instanceof Plan.Nothing ? plan : first;
+            if (fallback instanceof Plan.Nothing) {
+                fallback = plan;
+            }
         }
-        return first;
+        return fallback;
     }
 
-    /** {@return why a node that asks to be readmitted must not leave yet, or the pins that must come first; null if it may} */
     public static @Nullable Plan harmOfLeaving(World world, String nodeId) {
-        // A node that is down, or has left already, gains nothing by staying out.
+        return checkLeave(world, nodeId).orElse(null);
+    }
+
+    /**
+     * Returns why a node that asks to be readmitted must not leave yet, or empty if it may leave. The result can also
+     * be an action that must come first: pinning services to the host that has their data.
+     */
+    public static Optional<Plan> checkLeave(World world, String nodeId) {
+        // A node that is down or has already left has no tasks to protect.
         if (world.node(nodeId).filter(SwarmNode::isReady).isEmpty()) {
-            return null;
+            return Optional.empty();
         }
         Workload workload = world.value(new Question.Services()).orElse(null);
         if (workload == null) {
-            return new Plan.Wait(Reason.STALE_EVIDENCE, "the services are not listed yet", world.now());
+            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the services are not listed yet", world.now()));
         }
-        String pin = "(?i)\\s*node\\.id\\s*==\\s*" + Pattern.quote(nodeId) + "\\s*";
-        List<String> pinned = workload.services().stream()
-                .filter(service -> service.wantsTasks()
-                        && service.template().constraints().stream().anyMatch(rule -> rule.matches(pin)))
+        List<String> constrained = workload.services().stream()
+                .filter(service -> service.wantsTasks() && requiresNodeId(service, nodeId))
                 .map(SwarmService::name)
                 .toList();
-        return pinned.isEmpty()
-                ? DataCheck.beforeLeave(world, nodeId)
-                : new Plan.Refuse(
-                        Reason.NOT_READMITTED,
-                        Excerpt.join(", ", pinned)
-                                + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead");
+        if (constrained.isEmpty()) {
+            return Optional.ofNullable(DataCheck.beforeLeave(world, nodeId));
+        }
+        String detail = Excerpt.join(", ", constrained)
+                + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead";
+        return Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, detail));
     }
 
-    private static Plan beforeJoin(World world, SwarmNode node) {
-        return node.isManagerByRole()
-                        && Readmission.isInTheWay(world, node.id())
-                        && harmOfLeaving(world, node.id()) == null
-                ? demote(
-                        world,
-                        node,
-                        Reason.REJOINING,
-                        node.name() + ": " + Quorum.reached(world.managers()).text())
-                : Plan.allWell();
+    private static boolean requiresNodeId(SwarmService service, String nodeId) {
+        String nodeIdConstraint = "(?i)\\s*node\\.id\\s*==\\s*" + Pattern.quote(nodeId) + "\\s*";
+        return service.template().constraints().stream().anyMatch(constraint -> constraint.matches(nodeIdConstraint));
     }
 
-    private static Plan afterJoin(World world, SwarmSnapshot seen, SwarmNode node) {
-        NodeTimers timers = world.timers().nodes();
-        if (!timers.wasGoneFor(node, STABLE) || !isResponsible(world, seen)) {
+    private static Plan planBeforeJoin(World world, SwarmNode node) {
+        boolean mustDemote = node.isManagerByRole() && Readmission.isInTheWay(world, node.id());
+        if (!mustDemote || checkLeave(world, node.id()).isPresent()) {
             return Plan.allWell();
         }
-        // A manager's join leaves such an entry if the leader can't connect back.
-        if (node.isUnknown()
-                && node.hostname().isEmpty()
-                && node.address().isEmpty()
-                && node.manager() == null
-                && timers.wasGoneFor(node, NEVER_CAME)) {
+        String detail = node.name() + ": " + Quorum.reached(world.managers()).text();
+        return planDemotion(world, node, Reason.REJOINING, detail);
+    }
+
+    private static Plan planAfterJoin(World world, SwarmSnapshot snapshot, SwarmNode node) {
+        NodeTimers timers = world.timers().nodes();
+        if (!timers.wasGoneFor(node, SETTLE_TIME) || !isResponsible(world, snapshot)) {
+            return Plan.allWell();
+        }
+        if (isIncompleteJoin(node) && timers.wasGoneFor(node, JOIN_TIMEOUT)) {
             return new Plan.Act(new Call.Remove(node.id()), Reason.NEVER_CAME, node.id());
         }
-        SwarmNode successor = seen.nodes().stream()
-                .filter(other -> succeeds(other, node, timers))
+        SwarmNode successor = snapshot.nodes().stream()
+                .filter(other -> isSuccessorOf(other, node, timers))
                 .findFirst()
                 .orElse(null);
         if (successor == null) {
@@ -122,48 +131,61 @@ public final class OldEntries implements Rule {
         String detail = node.name() + ", " + node.id() + ", is now " + successor.id();
         return switch (node.membership()) {
             case MANAGER ->
-                Objects.requireNonNullElse(stabilising(world), demote(world, node, Reason.OLD_ENTRY, detail));
+                waitForStableMembership(world).orElseGet(() -> planDemotion(world, node, Reason.OLD_ENTRY, detail));
             case LEAVING -> Plan.allWell();
-            // A join by hand does not copy the labels, and nothing else remembers them.
-            case WORKER, MANAGER_OUTSIDE ->
-                successor.labels().containsAll(node.labels())
-                        ? new Plan.Act(new Call.Remove(node.id()), Reason.OLD_ENTRY, detail)
-                        : new Plan.Refuse(
-                                Reason.LABELS_WOULD_BE_LOST,
-                                detail + "; copy them with docker node update --label-add, or run docker node rm "
-                                        + node.id());
+            case WORKER, MANAGER_OUTSIDE -> planRemoval(node, successor, detail);
         };
     }
 
-    /** The leader stands in for a MASTER that is no manager. */
-    private static boolean isResponsible(World world, SwarmSnapshot seen) {
+    /** Returns whether this is the blank entry that a manager's join leaves if the leader cannot connect back. */
+    private static boolean isIncompleteJoin(SwarmNode node) {
+        return node.isUnknown() && node.hostname().isEmpty() && node.address().isEmpty() && node.manager() == null;
+    }
+
+    private static Plan planRemoval(SwarmNode node, SwarmNode successor, String detail) {
+        if (successor.labels().containsAll(node.labels())) {
+            return new Plan.Act(new Call.Remove(node.id()), Reason.OLD_ENTRY, detail);
+        }
+        // A manual join does not copy the labels, and the old entry is their only record.
+        return new Plan.Refuse(
+                Reason.LABELS_WOULD_BE_LOST,
+                detail + "; copy them with docker node update --label-add, or run docker node rm " + node.id());
+    }
+
+    /** Returns whether this host cleans up: it is MASTER, or it is the leader and no MASTER is a working manager. */
+    private static boolean isResponsible(World world, SwarmSnapshot snapshot) {
         return world.role().isMaster()
-                || (seen.selfIsLeader()
+                || (snapshot.selfIsLeader()
                         && world.agents(Hosts.PRESENT).stream()
                                 .noneMatch(other -> other.master() && other.seesLeader()));
     }
 
-    /** {@return the wait after the last change of the members; null if it is over} */
-    private static @Nullable Plan stabilising(World world) {
-        Moment stable = world.timers().nodes().membersSince().plus(STABLE);
-        return world.timers().nodes().polled().isBefore(stable) ? new Plan.Wait(Reason.STABILISING, "", stable) : null;
+    /** Returns a wait if the Raft membership has changed recently. */
+    private static Optional<Plan> waitForStableMembership(World world) {
+        Moment stableAt = world.timers().nodes().membersSince().plus(SETTLE_TIME);
+        if (world.timers().nodes().polled().isBefore(stableAt)) {
+            return Optional.of(new Plan.Wait(Reason.STABILISING, "", stableAt));
+        }
+        return Optional.empty();
     }
 
-    /** A list that calls the leader or this node unreachable is wrong. */
-    private static Plan demote(World world, SwarmNode gone, Reason reason, String detail) {
-        return gone.manager() == null || gone.manager().leader() || gone.id().equals(world.nodeId())
-                ? new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, detail)
-                : new Plan.Act(new Call.Demote(gone.id()), reason, detail);
+    private static Plan planDemotion(World world, SwarmNode node, Reason reason, String detail) {
+        // A node list that shows the leader or this node as unreachable is wrong, so never demote either.
+        if (node.manager() == null || node.manager().leader() || node.id().equals(world.nodeId())) {
+            return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, detail);
+        }
+        return new Plan.Act(new Call.Demote(node.id()), reason, detail);
     }
 
-    private static boolean succeeds(SwarmNode node, SwarmNode old, NodeTimers timers) {
-        return old.state().equals("down")
-                && !old.hostname().isEmpty()
+    private static boolean isSuccessorOf(SwarmNode node, SwarmNode old, NodeTimers timers) {
+        boolean sameHost = !old.hostname().isEmpty()
                 && !old.hostAddress().isEmpty()
                 && node.hostname().equals(old.hostname())
-                && node.hostAddress().equals(old.hostAddress())
+                && node.hostAddress().equals(old.hostAddress());
+        return sameHost
+                && old.state().equals("down")
                 && node.isReady()
-                && timers.wasHealthyFor(node, STABLE)
+                && timers.wasHealthyFor(node, SETTLE_TIME)
                 && timers.healthSince(node).isWithin(MAX_OVERLAP, timers.healthSince(old));
     }
 }

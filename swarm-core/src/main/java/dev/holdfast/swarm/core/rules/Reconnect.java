@@ -19,37 +19,37 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Resets the engine's stalled connections to a manager as soon as that manager accepts new ones.
+ * Resets Docker's stalled TCP connections to a manager as soon as that manager accepts new connections.
  *
- * <p>During a partition, TCP doubles the time between its retries, up to two minutes. Raft keeps such a connection, so
- * a host stays out of the Swarm long after its link is back. After a reset the engine connects again at once, and raft
- * repeats what was lost.
+ * <p>During a network partition, TCP doubles its retransmission timeout up to two minutes. Raft keeps such a
+ * connection, so a host stays out of the Swarm long after its link is back. After a reset Docker reconnects at
+ * once, and Raft resends what was lost.
  */
 final class Reconnect implements Rule {
 
-    private static final Duration EVERY = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
-    /** While the leader reaches every manager. */
-    private static final Duration QUIET = Duration.ofSeconds(9);
+    /** Poll interval on a worker, or while the leader reaches every manager, unless a connection is stalled. */
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(9);
 
-    /** Time for the new connection to prove itself. */
-    private static final Duration PAUSE = Duration.ofSeconds(30);
+    /** Minimum time between two resets of the connections to the same manager. */
+    private static final Duration RESET_COOLDOWN = Duration.ofSeconds(30);
 
     @Override
     public Plan decide(World world) {
-        List<Plan.Act> wishes = new ArrayList<>();
-        for (Manager manager : stalled(world)) {
-            Call.Reconnect call = new Call.Reconnect(Objects.requireNonNull(manager.endpoint()));
+        List<Plan.Act> actions = new ArrayList<>();
+        for (Manager manager : findStalledManagers(world)) {
+            Call.Reconnect reconnect = new Call.Reconnect(Objects.requireNonNull(manager.endpoint()));
             boolean justReset = world.history().of(Action.RECONNECT).stream()
-                    .anyMatch(
-                            entry -> entry.call().sameAs(call) && entry.ended().isWithin(PAUSE, world.now()));
-            if (!justReset
-                    && world.answer(new Question.Connect(call.manager())).orElse(false)
-                    && !isLeftOutToo(manager, world)) {
-                wishes.add(new Plan.Act(call, Reason.CONNECTION_STALLED, manager.hostname()));
+                    .anyMatch(entry ->
+                            entry.call().sameAs(reconnect) && entry.ended().isWithin(RESET_COOLDOWN, world.now()));
+            boolean acceptsConnections =
+                    world.answer(new Question.Connect(reconnect.manager())).orElse(false);
+            if (!justReset && acceptsConnections && !areBothCutOffFromLeader(manager, world)) {
+                actions.add(new Plan.Act(reconnect, Reason.CONNECTION_STALLED, manager.hostname()));
             }
         }
-        return Rule.firstWithinLimit(wishes, world);
+        return Rule.firstWithinLimit(actions, world);
     }
 
     @Override
@@ -57,31 +57,33 @@ final class Reconnect implements Rule {
         if (world.managers().isEmpty()) {
             return List.of();
         }
-        List<Need> needs = new ArrayList<>();
-        stalled(world)
-                .forEach(manager ->
-                        needs.add(new Need(new Question.Connect(Objects.requireNonNull(manager.endpoint())), EVERY)));
-        boolean quiet = needs.isEmpty()
+        List<Need> requests = new ArrayList<>();
+        for (Manager manager : findStalledManagers(world)) {
+            requests.add(new Need(new Question.Connect(Objects.requireNonNull(manager.endpoint())), POLL_INTERVAL));
+        }
+        boolean idle = requests.isEmpty()
                 && (world.engine().is(SwarmState.WORKER)
                         || world.managers().stream().allMatch(Manager::isReached));
-        needs.add(new Need(new Question.Stalled(), quiet ? QUIET : EVERY));
-        return List.copyOf(needs);
+        requests.add(new Need(new Question.Stalled(), idle ? IDLE_POLL_INTERVAL : POLL_INTERVAL));
+        return List.copyOf(requests);
     }
 
-    private static List<Manager> stalled(World world) {
+    private static List<Manager> findStalledManagers(World world) {
         Set<Endpoint> stalled = world.answer(new Question.Stalled()).orElse(Set.of());
-        return stalled.isEmpty()
-                ? List.of()
-                : world.managers().stream()
-                        .filter(manager -> manager.endpoint() != null && stalled.contains(manager.endpoint()))
-                        .toList();
+        if (stalled.isEmpty()) {
+            return List.of();
+        }
+        return world.managers().stream()
+                .filter(manager -> manager.endpoint() != null && stalled.contains(manager.endpoint()))
+                .toList();
     }
 
     /**
-     * Managers that a force left out should reach the leader first. Among themselves they only start elections, which
-     * delay their return and could give the old copy a leader.
+     * Returns whether both this node and the given manager lack a leader while another host has one, as after
+     * {@code docker swarm init --force-new-cluster} on that host. Both should reach the leader first. Between
+     * themselves they only start elections, which delay their return and could give the old Raft state a leader.
      */
-    private static boolean isLeftOutToo(Manager manager, World world) {
+    private static boolean areBothCutOffFromLeader(Manager manager, World world) {
         List<AgentReport> reports = world.agents(SwarmSnapshot.MAX_AGE);
         return !world.hasLeader()
                 && reports.stream().anyMatch(AgentReport::seesLeader)

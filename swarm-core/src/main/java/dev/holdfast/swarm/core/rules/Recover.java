@@ -17,20 +17,27 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Carries out a {@link Recovery} up to the restart of Docker. The later steps have their own rules, because other hosts need them too. */
+/**
+ * Performs the first steps of the {@link Recovery} that follows {@code docker swarm init --force-new-cluster}:
+ * drain the nodes, write a Raft snapshot and restart Docker. The later steps have their own rules
+ * ({@link Activate}, {@link StartService}, {@link Unpin}), because other hosts need them too.
+ */
 final class Recover implements Rule {
-    /** A restart kills a task after 10 s, whatever its stop grace period is. So the tasks get this long to end before it. */
-    private static final Duration TASKS_END_WITHIN = Duration.ofSeconds(30);
+    /**
+     * How long drained tasks get to stop before the restart. The restart itself kills a task after 10 s, whatever
+     * its stop grace period is.
+     */
+    private static final Duration TASK_STOP_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final Duration URGENT = Duration.ofMillis(500);
-    private static final Duration IDLE = Duration.ofSeconds(30);
+    private static final Duration FAST_POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(30);
 
     @Override
     public Plan decide(World world) {
-        return Recovery.of(world).map(recovery -> next(recovery, world)).orElseGet(Plan::allWell);
+        return Recovery.of(world).map(recovery -> planNextStep(recovery, world)).orElseGet(Plan::allWell);
     }
 
-    private static Plan next(Recovery recovery, World world) {
+    private static Plan planNextStep(Recovery recovery, World world) {
         if (!world.hasLeader() && !recovery.isStuck()) {
             return Plan.allWell();
         }
@@ -40,22 +47,27 @@ final class Recover implements Rule {
         return switch (recovery.phase()) {
             case DRAIN -> drain(recovery.nodesToDrain(), StoppedTasks.here(world), Reason.RECOVERING);
             case SNAPSHOT -> new Plan.Act(new Call.Snapshot(), Reason.RECOVERING, "");
-            case RESTART -> restart(recovery, world);
+            case RESTART -> planRestart(recovery, world);
             case AWAIT_RESTART -> new Plan.Wait(Reason.RECOVERING, "until Docker has restarted", world.now());
-            case ACTIVATE, DONE ->
-                recovery.needsRestart() ? recovery.restartObstacle().orElseThrow() : RejoinGossip.drainOnRequest(world);
+            case ACTIVATE, DONE -> {
+                if (recovery.needsRestart()) {
+                    // The recovery skips a needed restart only if something blocks it.
+                    yield recovery.restartObstacle().orElseThrow();
+                }
+                yield RejoinGossip.drainOnRequest(world);
+            }
         };
     }
 
-    static Plan drain(List<SwarmNode> nodes, Set<String> tasks, Reason reason) {
+    static Plan drain(List<SwarmNode> nodes, Set<String> stoppedTaskIds, Reason reason) {
         return new Plan.Act(
-                new Call.Drain(nodes.stream().map(SwarmNode::id).toList(), tasks),
+                new Call.Drain(nodes.stream().map(SwarmNode::id).toList(), stoppedTaskIds),
                 reason,
                 Excerpt.join(", ", nodes.stream().map(SwarmNode::name).toList()));
     }
 
-    private static Plan restart(Recovery recovery, World world) {
-        Moment until = recovery.lastProgress().plus(TASKS_END_WITHIN);
+    private static Plan planRestart(Recovery recovery, World world) {
+        Moment until = recovery.lastProgress().plus(TASK_STOP_TIMEOUT);
         if (recovery.isDrained() && !world.containers().isEmpty() && world.now().isBefore(until)) {
             return new Plan.Wait(Reason.OLD_TASKS_RUN, "", until);
         }
@@ -68,13 +80,13 @@ final class Recover implements Rule {
         if (recovery == null) {
             return List.of();
         }
-        Duration every = Recovery.isUnderWay(world) ? URGENT : IDLE;
-        List<Need> needs = new ArrayList<>(RejoinGossip.needsOfHealer(world));
-        needs.add(new Need(new Question.Poll(), every));
-        needs.add(new Need(new Question.DaemonStatus(), every));
+        Duration interval = Recovery.isUnderWay(world) ? FAST_POLL_INTERVAL : IDLE_POLL_INTERVAL;
+        List<Need> requests = new ArrayList<>(RejoinGossip.needsOfHealer(world));
+        requests.add(new Need(new Question.Poll(), interval));
+        requests.add(new Need(new Question.DaemonStatus(), interval));
         if (recovery.phase() == Recovery.Phase.RESTART) {
-            needs.addAll(DaemonRestart.needs(every));
+            requests.addAll(DaemonRestart.needs(interval));
         }
-        return List.copyOf(needs);
+        return List.copyOf(requests);
     }
 }

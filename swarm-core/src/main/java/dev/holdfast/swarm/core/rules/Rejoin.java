@@ -32,204 +32,227 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A manager that has {@link DroppedOut} leaves and joins again. Leaving deletes its copy of the cluster. So a fork leaves only if the
- * other copy has all of its objects, and no node leaves before the way back is proven. {@link Rejoining} has the steps after the leave.
+ * Makes a manager that has dropped out of its Swarm leave and join again. {@link DroppedOut} detects that case,
+ * this rule decides on the leave, and {@link Rejoining} performs the steps after it.
+ *
+ * <p>{@code docker swarm leave} deletes the node's Raft state. Therefore a node leaves only after another
+ * manager's agent has agreed to readmit it. A fork (a Raft state that lives on beside the result of
+ * {@code --force-new-cluster} on another host) leaves only if the other state has all of its services, secrets
+ * and other objects.
  */
 final class Rejoin implements Rule {
-    /** Managers that come back were measured to need up to 57 s to rejoin by themselves. */
+    /** Default grace period. Returning managers were measured to need up to 57 s to rejoin by themselves. */
     private static final Duration GRACE = Duration.ofMinutes(2);
-    /** For faults that never end by themselves: just long enough to rule out a wrong poll. */
+    /** Grace period for permanent faults, just long enough to rule out a single wrong poll. */
     private static final Duration SHORT_GRACE = Duration.ofSeconds(30);
-    /** A lost address may return when a cable or switch is fixed. */
+    /** Grace period after an address change. The old address may return when a cable or a switch is fixed. */
     private static final Duration ADDRESS_GRACE = Duration.ofMinutes(5);
 
-    private static final Duration OFTEN = Duration.ofSeconds(10);
-    private static final Duration SELDOM = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration SLOW_POLL_INTERVAL = Duration.ofSeconds(30);
 
     @Override
     public List<Need> needs(World world) {
-        SwarmSnapshot seen = world.engine().snapshot();
-        Rejoining begun = Rejoining.of(world);
-        if (begun != null || seen == null) {
-            return begun == null
-                    ? List.of()
-                    : Stream.concat(
-                                    addressNeeds(begun.leave().former()).stream(),
-                                    Stream.of(new Need(new Question.Containers(), OFTEN)))
-                            .toList();
+        Optional<Rejoining> procedure = Rejoining.of(world);
+        if (procedure.isPresent()) {
+            List<Need> requests =
+                    new ArrayList<>(addressPollRequests(procedure.get().leave().former()));
+            requests.add(new Need(new Question.Containers(), POLL_INTERVAL));
+            return List.copyOf(requests);
         }
-        DroppedOut node = DroppedOut.of(world, seen);
-        if (node.speakers().isEmpty()) {
+        SwarmSnapshot snapshot = world.engine().snapshot();
+        if (snapshot == null) {
             return List.of();
         }
-        List<Need> needs = new ArrayList<>(addressNeeds(node.own()));
-        node.speakers().forEach(speaker -> needs.add(new Need(node.question(speaker), OFTEN)));
-        if (node.verdict() instanceof DroppedOut.Outside outside) {
-            needs.add(new Need(new Question.Setup(), SELDOM));
-            if (mustCompare(world, outside) && seen.state() == SwarmState.HAS_LEADER) {
-                needs.add(new Need(new Question.Inventory(), SELDOM));
-                needs.add(new Need(inventoryOf(outside), SELDOM));
+        DroppedOut detector = DroppedOut.of(world, snapshot);
+        if (detector.speakers().isEmpty()) {
+            return List.of();
+        }
+        List<Need> requests = new ArrayList<>(addressPollRequests(detector.own()));
+        detector.speakers().forEach(peer -> requests.add(new Need(detector.question(peer), POLL_INTERVAL)));
+        if (detector.verdict() instanceof DroppedOut.Outside dropout) {
+            requests.add(new Need(new Question.Setup(), SLOW_POLL_INTERVAL));
+            if (mustCompareObjects(world, dropout) && snapshot.state() == SwarmState.HAS_LEADER) {
+                requests.add(new Need(new Question.Inventory(), SLOW_POLL_INTERVAL));
+                requests.add(new Need(inventoryQuery(dropout), SLOW_POLL_INTERVAL));
             }
         }
-        return List.copyOf(needs);
+        return List.copyOf(requests);
     }
 
-    private static List<Need> addressNeeds(OwnNode own) {
+    private static List<Need> addressPollRequests(OwnNode ownNode) {
         return List.of(
-                new Need(new Question.Addresses(), OFTEN), new Need(new Question.NewAddress(own.address()), OFTEN));
+                new Need(new Question.Addresses(), POLL_INTERVAL),
+                new Need(new Question.NewAddress(ownNode.address()), POLL_INTERVAL));
     }
 
     @Override
     public Plan decide(World world) {
-        SwarmSnapshot seen = world.engine().snapshot();
-        if (seen == null) {
+        SwarmSnapshot snapshot = world.engine().snapshot();
+        if (snapshot == null) {
             return new Plan.Nothing(Reason.FIRST_LOOK, "");
         }
         if (!world.knows(needs(world))) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
         }
-        Rejoining begun = Rejoining.of(world);
-        if (begun != null) {
-            return begun.next(seen);
+        Optional<Rejoining> procedure = Rejoining.of(world);
+        if (procedure.isPresent()) {
+            return procedure.get().next(snapshot);
         }
-        DroppedOut node = DroppedOut.of(world, seen);
-        return switch (node.verdict()) {
+        DroppedOut detector = DroppedOut.of(world, snapshot);
+        return switch (detector.verdict()) {
             case DroppedOut.Stays(Plan plan) -> plan;
-            case DroppedOut.Outside outside -> leave(world, node, outside);
+            case DroppedOut.Outside dropout -> planLeave(world, detector, dropout);
         };
     }
 
-    private static Plan leave(World world, DroppedOut node, DroppedOut.Outside outside) {
-        OwnNode own = node.own();
-        if (fault(world) == EngineFault.CLOCK_WRONG) {
+    private static Plan planLeave(World world, DroppedOut detector, DroppedOut.Outside dropout) {
+        OwnNode ownNode = detector.own();
+        if (dockerFault(world) == EngineFault.CLOCK_WRONG) {
             return new Plan.Refuse(Reason.CLOCK_WRONG, "");
         }
-        if (advertise(world, own) instanceof AdvertiseAddress.Unusable address) {
+        if (advertise(world, ownNode) instanceof AdvertiseAddress.Unusable address) {
             return without(address);
         }
-        Plan loss = mustCompare(world, outside) ? loss(world, own, outside) : null;
-        if (loss != null) {
-            return loss;
+        Optional<Plan> refusal =
+                mustCompareObjects(world, dropout) ? checkForLostObjects(world, ownNode, dropout) : Optional.empty();
+        if (refusal.isPresent()) {
+            return refusal.get();
         }
-        // The engine would leave, and then refuse every join.
+        // With live-restore enabled, Docker would leave and then refuse every join.
         if (Objects.requireNonNull(world.engine().poll()).value().liveRestore()) {
             return new Plan.Refuse(Reason.LIVE_RESTORE, "");
         }
-        if (own.cluster() == null || own.cluster().trustRoot() == null) {
+        if (ownNode.cluster() == null || ownNode.cluster().trustRoot() == null) {
             return new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, "");
         }
         ApiReply<NodeSetup> reply = world.answer(new Question.Setup()).orElseThrow();
-        long newest = node.leaders().all().getFirst().lineage().epoch();
-        return reply instanceof ApiReply.Ok<NodeSetup>(NodeSetup setup)
-                ? new Plan.Act(new Call.Leave(own, setup, newest), outside.cause(), "")
-                : new Plan.Refuse(Reason.CALL_FAILED, "list the containers; " + reply.text());
+        long highestEpoch = detector.leaders().all().getFirst().lineage().epoch();
+        if (reply instanceof ApiReply.Ok<NodeSetup>(NodeSetup setup)) {
+            return new Plan.Act(new Call.Leave(ownNode, setup, highestEpoch), dropout.cause(), "");
+        }
+        return new Plan.Refuse(Reason.CALL_FAILED, "list the containers; " + reply.text());
     }
 
-    /** {@code rejoin = force} discards only a copy that is known to be the older one. */
-    private static boolean mustCompare(World world, DroppedOut.Outside outside) {
-        return outside.cause() == Reason.SECOND_FORK
-                || (outside.isFork() && world.settings().heal().rejoin() != HealConfig.RejoinMode.FORCE);
+    /**
+     * Returns whether the objects of both Raft states must be compared before the leave. The setting
+     * {@code rejoin = force} skips the comparison, but only for a state that is known to be the older one.
+     */
+    private static boolean mustCompareObjects(World world, DroppedOut.Outside dropout) {
+        return dropout.cause() == Reason.SECOND_FORK
+                || (dropout.isFork() && world.settings().heal().rejoin() != HealConfig.RejoinMode.FORCE);
     }
 
-    private static Question.Ask inventoryOf(DroppedOut.Outside outside) {
-        return new Question.Ask(outside.agent(), new PeerRequest.Inventory());
+    private static Question.Ask inventoryQuery(DroppedOut.Outside dropout) {
+        return new Question.Ask(dropout.agent(), new PeerRequest.Inventory());
     }
 
-    private static @Nullable Plan loss(World world, OwnNode own, DroppedOut.Outside outside) {
-        SwarmObjects here = world.engine()
+    /** Returns a refusal if leaving would lose Swarm objects, or if the two states cannot be compared. */
+    private static Optional<Plan> checkForLostObjects(World world, OwnNode ownNode, DroppedOut.Outside dropout) {
+        SwarmObjects localObjects = world.engine()
                 .withLeader()
                 .flatMap(_ -> world.value(new Question.Inventory()))
                 .orElse(null);
-        if (here == null
-                || !(world.answer(inventoryOf(outside)).orElse(null)
-                        instanceof PeerReply.Inventory(String cluster, SwarmObjects there))
-                || !cluster.equals(own.clusterId())) {
-            return new Plan.Refuse(
-                    Reason.INVENTORY_UNKNOWN, "a copy has no leader, does not answer, or holds too much to compare");
+        PeerReply reply = world.answer(inventoryQuery(dropout)).orElse(null);
+        if (localObjects == null
+                || !(reply instanceof PeerReply.Inventory(String clusterId, SwarmObjects remoteObjects))
+                || !clusterId.equals(ownNode.clusterId())) {
+            return Optional.of(new Plan.Refuse(
+                    Reason.INVENTORY_UNKNOWN, "a copy has no leader, does not answer, or holds too much to compare"));
         }
-        boolean older = outside.cause() == Reason.STALE_FORK;
-        List<SwarmObjects.Item> lost = older ? here.missingFrom(there) : here.differencesTo(there);
+        boolean localIsOlder = dropout.cause() == Reason.STALE_FORK;
+        List<SwarmObjects.Item> lost =
+                localIsOlder ? localObjects.missingFrom(remoteObjects) : localObjects.differencesTo(remoteObjects);
         if (lost.isEmpty()) {
-            return null;
+            return Optional.empty();
         }
         String names = Excerpt.join(
                 ", ",
                 lost.stream().map(SwarmObjects.Item::displayName).distinct().toList());
-        return older
-                ? new Plan.Refuse(Reason.WOULD_BE_LOST, names)
-                : new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "they differ in " + names);
+        if (localIsOlder) {
+            return Optional.of(new Plan.Refuse(Reason.WOULD_BE_LOST, names));
+        }
+        return Optional.of(new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "they differ in " + names));
     }
 
     @Override
-    public Duration grace(Plan.Act wish, World world) {
-        Rejoining begun = Rejoining.of(world);
-        if (begun != null) {
-            return begun.grace(wish.call());
+    public Duration grace(Plan.Act action, World world) {
+        Optional<Rejoining> procedure = Rejoining.of(world);
+        if (procedure.isPresent()) {
+            return procedure.get().grace(action.call());
         }
-        return switch (wish.reason()) {
+        return switch (action.reason()) {
             case ADDRESS_CHANGED -> ADDRESS_GRACE;
-            // If it asks to be readmitted already, it has waited once, and its own request has led to this.
-            case LIMBO -> consent(wish, world).flatMap(world::answer).isPresent() ? Duration.ZERO : GRACE;
-            case STALE_FORK -> {
-                // A copy that has just lost or found its leader waits anew.
-                Moment wanted = world.timers().wantedSince(wish, world.now());
-                Engine engine = world.engine();
-                Moment changed = engine.is(SwarmState.HAS_LEADER)
-                        ? Objects.requireNonNull(engine.poll()).since()
-                        : engine.leaderSeen();
-                yield GRACE.plus(Moment.later(wanted, changed).since(wanted));
+            case LIMBO -> {
+                // A node that has asked for readmission has already waited, and its own request removed it from Raft.
+                boolean readmissionRequested =
+                        consent(action, world).flatMap(world::answer).isPresent();
+                yield readmissionRequested ? Duration.ZERO : GRACE;
             }
-            default ->
-                fault(world) == EngineFault.COPY_DAMAGED || fault(world) == EngineFault.CERTIFICATE_EXPIRED
-                        ? SHORT_GRACE
-                        : GRACE;
+            case STALE_FORK -> staleForkGrace(action, world);
+            default -> hasPermanentFault(world) ? SHORT_GRACE : GRACE;
         };
     }
 
-    @Override
-    public Optional<Question<Optional<Plan>>> consent(Plan.Act wish, World world) {
-        if (wish.call() instanceof Call.Join join) {
-            return Optional.of(new Question.WayBack(join.former(), join.agents(), List.of()));
-        }
-        if (!(wish.call() instanceof Call.Leave(OwnNode own, NodeSetup _, long epoch))) {
-            return Optional.empty();
-        }
-        List<AgentReport> leaders = Leaders.of(world, own).all();
-        // Perhaps only the Swarm's VPN is down, and the agents talk over the LAN. Then nobody must demote this node.
-        List<Endpoint> reachFirst = newAddress(world, own).isEmpty()
-                ? List.of()
-                : Stream.concat(
-                                leaders.stream().map(report -> Endpoint.parse(report.nodeAddress(), own.port())),
-                                Manager.endpoints(Manager.without(world.managers(), own.id())))
-                        .filter(Objects::nonNull)
-                        .distinct()
-                        .toList();
-        return Optional.of(new Question.WayBack(
-                own,
-                leaders.stream()
-                        .filter(report -> report.lineage().epoch() >= epoch)
-                        .map(AgentReport::agent)
-                        .toList(),
-                reachFirst));
+    /** Extends the grace period so that it restarts whenever the fork loses or finds its leader. */
+    private static Duration staleForkGrace(Plan.Act action, World world) {
+        Moment proposedAt = world.timers().wantedSince(action, world.now());
+        Engine docker = world.engine();
+        Moment leaderChangedAt =
+                world.hasLeader() ? Objects.requireNonNull(docker.poll()).since() : docker.leaderSeen();
+        return GRACE.plus(Moment.later(proposedAt, leaderChangedAt).since(proposedAt));
     }
 
-    private static EngineFault fault(World world) {
+    private static boolean hasPermanentFault(World world) {
+        return dockerFault(world) == EngineFault.COPY_DAMAGED || dockerFault(world) == EngineFault.CERTIFICATE_EXPIRED;
+    }
+
+    @Override
+    public Optional<Question<Optional<Plan>>> consent(Plan.Act action, World world) {
+        if (action.call() instanceof Call.Join join) {
+            return Optional.of(new Question.WayBack(join.former(), join.agents(), List.of()));
+        }
+        if (!(action.call() instanceof Call.Leave(OwnNode ownNode, NodeSetup _, long epoch))) {
+            return Optional.empty();
+        }
+        List<AgentReport> leaders = Leaders.of(world, ownNode).all();
+        List<String> agents = leaders.stream()
+                .filter(report -> report.lineage().epoch() >= epoch)
+                .map(AgentReport::agent)
+                .toList();
+        return Optional.of(new Question.WayBack(ownNode, agents, managersToReachFirst(world, ownNode, leaders)));
+    }
+
+    /**
+     * Returns the managers of which one must be reachable before a host with a new address asks for readmission.
+     * Perhaps only the Swarm's VPN is down while the agents communicate over the LAN; then the node must not be demoted.
+     */
+    private static List<Endpoint> managersToReachFirst(World world, OwnNode ownNode, List<AgentReport> leaders) {
+        if (newAddress(world, ownNode).isEmpty()) {
+            return List.of();
+        }
+        Stream<Endpoint> reported = leaders.stream()
+                .flatMap(report -> Stream.ofNullable(Endpoint.parse(report.nodeAddress(), ownNode.port())));
+        Stream<Endpoint> known = Manager.endpoints(Manager.without(world.managers(), ownNode.id()));
+        return Stream.concat(reported, known).distinct().toList();
+    }
+
+    private static EngineFault dockerFault(World world) {
         return Objects.requireNonNull(world.engine().snapshot()).engineFault();
     }
 
-    /** {@return the address that this host has in the place of the one by which the Swarm knows it} */
-    static Optional<InetAddress> newAddress(World world, OwnNode own) {
-        return world.answer(new Question.NewAddress(own.address())).flatMap(address -> address);
+    /** Returns the host's new address, if it has lost the address by which the Swarm knows it. */
+    static Optional<InetAddress> newAddress(World world, OwnNode ownNode) {
+        return world.answer(new Question.NewAddress(ownNode.address())).flatMap(address -> address);
     }
 
-    static AdvertiseAddress advertise(World world, OwnNode own) {
+    static AdvertiseAddress advertise(World world, OwnNode ownNode) {
         SwarmConfig config = world.settings().swarm();
         return AdvertiseAddress.choose(
                 config.advertiseAddress(),
-                newAddress(world, own).map(InetAddress::getHostAddress).orElse(own.address()),
+                newAddress(world, ownNode).map(InetAddress::getHostAddress).orElse(ownNode.address()),
                 world.answer(new Question.Addresses()).orElse(Set.of()),
                 config.vips());
     }

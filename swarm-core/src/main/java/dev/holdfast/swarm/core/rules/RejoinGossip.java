@@ -37,20 +37,25 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Restarts Docker on a node that another host's force has cut off from the overlay networks.
+ * Restarts Docker on a node that was cut off from the overlay networks when another host, the <em>healer</em>,
+ * ran {@code docker swarm init --force-new-cluster} (a force).
  *
- * <p>A daemon looks for gossip peers only at the managers that it knew when it started. A worker that joined through a lost manager
- * therefore never finds the healer. Its agent asks the healer's agent to pin its services and drain it, and then restarts Docker once.
+ * <p>Docker daemons share overlay network state by gossip, and a daemon searches for gossip peers only among the
+ * managers that it knew when it started. A worker that joined through a lost manager therefore never finds the
+ * healer. The worker's agent asks the healer's agent to drain the node, and then restarts Docker once. This
+ * class holds both sides of that exchange: first the cut-off node's, then the healer's.
  */
 public final class RejoinGossip implements Rule {
-    /** A daemon that knows the healer finds it by itself, because it retries each minute. */
+    /** Grace period for a worker. A daemon that knows the healer finds it unaided, because it retries every minute. */
     private static final Duration WORKER_GRACE = Duration.ofSeconds(65);
-    /** A returning manager has needed up to 77 s. */
+    /** Grace period for a manager. A returning manager was measured to need up to 77 s. */
     private static final Duration MANAGER_GRACE = Duration.ofSeconds(90);
+    /** Grace period after the agent crashed during the restart. It is short, because the node is still drained. */
+    private static final Duration RESUME_GRACE = Duration.ofSeconds(15);
 
-    private static final Duration EVERY = Duration.ofSeconds(3);
-    private static final Duration IDLE = Duration.ofSeconds(15);
-    private static final int MAX_TRIES = 3;
+    private static final Duration GOSSIP_POLL_INTERVAL = Duration.ofSeconds(3);
+    private static final Duration RESTART_POLL_INTERVAL = Duration.ofSeconds(15);
+    private static final int MAX_ATTEMPTS = 3;
 
     @Override
     public Plan decide(World world) {
@@ -61,42 +66,45 @@ public final class RejoinGossip implements Rule {
 
     @Override
     public List<Need> needs(World world) {
-        AgentReport healer = healer(world).orElse(null);
+        AgentReport healer = findRecentHealer(world).orElse(null);
         if (healer == null) {
             return List.of();
         }
-        List<Need> needs = new ArrayList<>(List.of(new Need(new Question.GossipPeers(), EVERY)));
+        List<Need> requests = new ArrayList<>(List.of(new Need(new Question.GossipPeers(), GOSSIP_POLL_INTERVAL)));
         if (lacksPeer(healer.nodeAddress(), world)) {
-            needs.addAll(DaemonRestart.needs(IDLE));
+            requests.addAll(DaemonRestart.needs(RESTART_POLL_INTERVAL));
         }
-        return List.copyOf(needs);
+        return List.copyOf(requests);
     }
 
     @Override
-    public Duration grace(Plan.Act wish, World world) {
-        // After a crash during the restart, the node is still drained.
-        if (world.history()
+    public Duration grace(Plan.Act action, World world) {
+        boolean restartInterrupted = world.history()
                 .last(Action.RESTART_ENGINE)
                 .filter(restart ->
                         restart.result() == Result.UNKNOWN && restart.ended().isWithin(MANAGER_GRACE, world.now()))
-                .isPresent()) {
-            return IDLE;
+                .isPresent();
+        if (restartInterrupted) {
+            return RESUME_GRACE;
         }
         return world.memory().roles().own().manager() ? MANAGER_GRACE : WORKER_GRACE;
     }
 
     @Override
-    public Optional<Question<Optional<Plan>>> consent(Plan.Act wish, World world) {
-        return healer(world).map(healer -> new Question.Drained(healer.agent()));
+    public Optional<Question<Optional<Plan>>> consent(Plan.Act action, World world) {
+        return findRecentHealer(world).map(healer -> new Question.Drained(healer.agent()));
     }
 
-    /** {@return the agent of the manager that has just forced, if this node does not gossip with it} */
+    /** Returns the agent of the manager that has recently forced, if this node does not gossip with that manager. */
     public static Optional<AgentReport> unreachedHealer(World world) {
-        return healer(world).filter(healer -> lacksPeer(healer.nodeAddress(), world));
+        return findRecentHealer(world).filter(healer -> lacksPeer(healer.nodeAddress(), world));
     }
 
-    /** {@return the agent of the manager that has just forced, unless this host has restarted Docker since} */
-    private static Optional<AgentReport> healer(World world) {
+    /**
+     * Returns the agent of the manager that has recently forced, unless this host has since restarted Docker or
+     * given up on the restart.
+     */
+    private static Optional<AgentReport> findRecentHealer(World world) {
         if (!world.hasLeader() && !world.engine().is(SwarmState.WORKER)) {
             return Optional.empty();
         }
@@ -107,43 +115,52 @@ public final class RejoinGossip implements Rule {
                 .filter(report -> mayRestart(forceAge(report), world));
     }
 
-    /** The address must be one that Docker knows, or any agent could make this node miss a peer. */
+    /**
+     * Returns whether the agent runs at a manager address that Docker knows. Without this check, any agent could
+     * trigger a restart by reporting an address that is not a gossip peer.
+     */
     private static boolean isAtManager(AgentReport report, World world) {
         return world.hosts().isAt(report.agent(), report.nodeAddress())
                 && Manager.endpoints(world.membership().others())
                         .anyMatch(manager -> manager.host().equals(report.nodeAddress()));
     }
 
+    /**
+     * Returns the time since the agent's last force. An agent that never forced gets an age that is too old to
+     * count.
+     */
     private static Duration forceAge(AgentReport report) {
         Integer seconds = report.forces().secondsAgo();
         return seconds == null ? Recovery.MAX_DURATION : Duration.ofSeconds(seconds);
     }
 
     private static boolean mayRestart(Duration forceAge, World world) {
-        List<Result> tries = world.history().of(Action.RESTART_ENGINE).stream()
+        List<Result> attempts = world.history().of(Action.RESTART_ENGINE).stream()
                 .filter(restart -> restart.ended().isWithin(forceAge, world.now()))
                 .map(History.Entry::result)
                 .toList();
-        return Collections.frequency(tries, Result.FAILURE) < MAX_TRIES && !tries.contains(Result.SUCCESS);
+        return Collections.frequency(attempts, Result.FAILURE) < MAX_ATTEMPTS && !attempts.contains(Result.SUCCESS);
     }
 
-    /** An empty list proves nothing: the daemon has no gossip, or the Swarm has no ingress network. */
+    /**
+     * Returns whether the address is missing from this daemon's gossip peers. An empty peer list proves nothing: the
+     * daemon has no gossip at all, or the Swarm has no ingress network.
+     */
     private static boolean lacksPeer(String address, World world) {
         return world.value(new Question.GossipPeers())
                 .filter(peers -> !peers.isEmpty() && !peers.contains(address))
                 .isPresent();
     }
 
-    // The healer's side.
+    // The following methods run on the healer.
 
     static List<Need> needsOfHealer(World world) {
-        return requesters(world).findAny().isEmpty()
-                        && world.nodes().stream().noneMatch(node -> wasDrainedOnRequest(node, world))
-                ? List.of()
-                : List.of(new Need(new Question.GossipPeers(), EVERY));
+        boolean handlesRequest = agentsRequestingDrain(world).findAny().isPresent()
+                || world.nodes().stream().anyMatch(node -> wasDrainedOnRequest(node, world));
+        return handlesRequest ? List.of(new Need(new Question.GossipPeers(), GOSSIP_POLL_INTERVAL)) : List.of();
     }
 
-    /** {@return whether a node that was drained on its request is not back in the gossip yet} */
+    /** Returns whether a node that was drained at its own request has not rejoined the gossip yet. */
     static boolean awaitsRestart(SwarmNode node, World world) {
         return wasDrainedOnRequest(node, world)
                 && world.value(new Question.GossipPeers())
@@ -152,10 +169,10 @@ public final class RejoinGossip implements Rule {
     }
 
     private static boolean wasDrainedOnRequest(SwarmNode node, World world) {
-        return node.isDrainedByHoldfast() && requestedDrains(node, world) > 0;
+        return node.isDrainedByHoldfast() && countRequestedDrains(node, world) > 0;
     }
 
-    private static long requestedDrains(SwarmNode node, World world) {
+    private static long countRequestedDrains(SwarmNode node, World world) {
         return Recovery.of(world).stream()
                 .flatMap(recovery -> recovery.steps().of(Action.DRAIN).stream())
                 .filter(step -> step.result() != Result.FAILURE
@@ -164,34 +181,38 @@ public final class RejoinGossip implements Rule {
                 .count();
     }
 
-    private static Stream<String> requesters(World world) {
+    private static Stream<String> agentsRequestingDrain(World world) {
         return world.role().requests().stream()
                 .map(Timed::value)
-                .filter(each -> each.request() instanceof PeerRequest.Drain)
+                .filter(received -> received.request() instanceof PeerRequest.Drain)
                 .map(Observation.Requested::agent);
     }
 
-    /** {@return the nodes whose agents ask for a drain, and which this host does not gossip with either} */
-    private static List<SwarmNode> cutOffNodes(World world) {
-        return requesters(world)
-                .flatMap(agent -> cutOffNode(agent, world).stream())
+    /** Returns the nodes whose agents request a drain and that are missing from this host's gossip too. */
+    private static List<SwarmNode> findCutOffNodes(World world) {
+        return agentsRequestingDrain(world)
+                .flatMap(agent -> findCutOffNode(agent, world).stream())
                 .toList();
     }
 
-    private static Optional<SwarmNode> cutOffNode(String agent, World world) {
+    private static Optional<SwarmNode> findCutOffNode(String agent, World world) {
+        if (Recovery.of(world).isEmpty() || world.workload().isEmpty()) {
+            return Optional.empty();
+        }
         return world.hosts()
                 .named(agent)
                 .flatMap(host -> world.node(host.report().nodeId()))
                 .filter(node -> world.hosts().isAt(agent, node.hostAddress()) && lacksPeer(node.hostAddress(), world))
-                .filter(_ -> Recovery.of(world).isPresent() && world.workload().isPresent())
-                // The drain may have stopped the last task on an overlay network.
+                // A restart is pointless if no service uses an overlay network, unless the drain itself has stopped
+                // the last such task.
                 .filter(node -> wasDrainedOnRequest(node, world)
                         || NetworkCheck.usesOverlay(world.workload().orElseThrow()));
     }
 
     static Plan drainOnRequest(World world) {
-        List<SwarmNode> nodes = cutOffNodes(world).stream()
-                .filter(node -> !isDrained(node) && drainObstacle(node, world).isEmpty())
+        List<SwarmNode> nodes = findCutOffNodes(world).stream()
+                .filter(node ->
+                        !isDrained(node) && findDrainBlocker(node, world).isEmpty())
                 .toList();
         Set<String> tasks = nodes.stream()
                 .flatMap(node -> runningTasks(node, world))
@@ -209,7 +230,7 @@ public final class RejoinGossip implements Rule {
         return node.isDrainedByHoldfast() || node.availability().equals("drain");
     }
 
-    private static Optional<Plan> drainObstacle(SwarmNode node, World world) {
+    private static Optional<Plan> findDrainBlocker(SwarmNode node, World world) {
         if (node.isPaused()) {
             return Optional.of(
                     new Plan.Refuse(Reason.CANNOT_RESTART, "the node is paused, and would start no new task"));
@@ -222,31 +243,34 @@ public final class RejoinGossip implements Rule {
                         Reason.CANNOT_RESTART, "it would end " + service.name() + ", whose restart policy is none"));
             }
         }
-        if (requestedDrains(node, world) >= MAX_TRIES) {
+        if (countRequestedDrains(node, world) >= MAX_ATTEMPTS) {
             return Optional.of(new Plan.Refuse(Reason.LIMIT_REACHED, "drain"));
         }
         return Optional.ofNullable(DataCheck.beforeLeave(world, node.id())).filter(Plan.Refuse.class::isInstance);
     }
 
-    /** {@return the healer's reply to a {@link PeerRequest.Drain}} It is {@link PeerReply.Done} once the node's tasks have ended. */
+    /**
+     * Returns the healer's reply to a {@link PeerRequest.Drain}. The reply is {@link PeerReply.Done} once the node's
+     * tasks have ended.
+     */
     public static PeerReply answer(String agent, World world) {
-        SwarmNode node = cutOffNode(agent, world).orElse(null);
+        SwarmNode node = findCutOffNode(agent, world).orElse(null);
         if (node == null) {
             return PeerReply.refused(Reason.AS_IT_SHOULD_BE, "");
         }
         if (!isDrained(node)) {
-            return drainObstacle(node, world)
+            return findDrainBlocker(node, world)
                     .map(plan -> PeerReply.refused(plan.reason(), plan.detail()))
                     .orElseGet(() -> PeerReply.refused(Reason.OLD_TASKS_RUN, ""));
         }
-        // A node that the leader does not hear can't report the end of its tasks.
-        boolean busy = node.isReady()
+        // A node that is not ready cannot report the end of its tasks, so there is nothing to wait for.
+        boolean tasksStillRun = node.isReady()
                 && !Activate.waitForOldTasks(node, world.workload().orElseThrow(), world)
                         .isZero();
-        return busy ? PeerReply.refused(Reason.OLD_TASKS_RUN, "") : new PeerReply.Done("");
+        return tasksStillRun ? PeerReply.refused(Reason.OLD_TASKS_RUN, "") : new PeerReply.Done("");
     }
 
-    /** {@return what the healer's reply means for the node that has asked; empty if it may restart Docker} */
+    /** Interprets the healer's reply on the requesting node. Returns empty if the node may restart Docker. */
     public static Optional<Plan> objection(PeerReply reply, Moment now) {
         if (reply instanceof PeerReply.Done) {
             return Optional.empty();

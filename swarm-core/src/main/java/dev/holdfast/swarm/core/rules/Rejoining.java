@@ -19,119 +19,140 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The steps after a leave: join, take over the labels, connect the containers, and write down the end. All of it is read from the
- * journal, so a crash changes nothing.
+ * The steps that follow when {@link Rejoin} has made this node leave its Swarm: join again, copy the old node's
+ * labels, reconnect standalone containers to their overlay networks, and record the end. The progress is derived
+ * from the journal, so the procedure resumes after a crash of the agent.
  *
- * @param steps the calls since the leave
+ * @param left the journal entry of the leave
+ * @param leave the leave operation, which carries the old node's identity and settings
+ * @param steps the journal entries since the leave
  */
 record Rejoining(World world, History.Entry left, Call.Leave leave, History steps) {
-    /** Time for the engine to leave or join, also after the call has timed out. */
-    private static final Duration ENGINE_TIME = Duration.ofMinutes(2);
-    /** For this long a node joins only the copy that it left for. Not for ever: that copy may be gone, or a lie. */
-    private static final Duration NEWEST_COPY_ONLY = Duration.ofMinutes(10);
-    /** With their pauses they outlast an election. */
-    private static final int LABEL_TRIES = 5;
+    /** Time for Docker to complete a leave or a join, which continues even after the API call has timed out. */
+    private static final Duration DOCKER_TIMEOUT = Duration.ofMinutes(2);
+    /**
+     * For this long the node joins only a Raft state that is at least as new as the one that it left for. The
+     * restriction expires, because that state may be gone or falsely reported.
+     */
+    private static final Duration NEWEST_STATE_ONLY_PERIOD = Duration.ofMinutes(10);
+    /** Attempts to copy the labels. With their backoff, the attempts outlast a leader election. */
+    private static final int MAX_LABEL_ATTEMPTS = 5;
 
-    /** {@return the rejoin that is under way; null if there is none} */
-    static @Nullable Rejoining of(World world) {
+    /** Returns the rejoin that has begun and not ended, if there is one. */
+    static Optional<Rejoining> of(World world) {
         return world.history()
                 .last(Action.LEAVE)
                 .map(left -> new Rejoining(
                         world, left, (Call.Leave) left.call(), world.history().after(left)))
-                .filter(begun -> begun.steps.last(Action.END_REJOIN).isEmpty())
-                .orElse(null);
+                .filter(procedure -> procedure.steps.last(Action.END_REJOIN).isEmpty());
     }
 
-    Plan next(SwarmSnapshot seen) {
-        SwarmState state = seen.state();
+    Plan next(SwarmSnapshot snapshot) {
+        SwarmState state = snapshot.state();
         if (state == SwarmState.INACTIVE) {
-            return join();
+            return planJoin();
         }
         boolean surelyLeft =
                 left.result() == Result.SUCCESS || steps.last(Action.JOIN).isPresent();
-        if (seen.nodeId().equals(leave.former().id()) || (state == SwarmState.BROKEN && !surelyLeft)) {
+        if (snapshot.nodeId().equals(leave.former().id()) || (state == SwarmState.BROKEN && !surelyLeft)) {
             return step(new Call.EndRejoin(), "it never left");
         }
         if (surelyLeft && (state == SwarmState.BROKEN || state == SwarmState.STARTING)) {
-            // The engine keeps trying after it has answered, and then gives up for good.
+            // Docker keeps trying to join after the API call has returned, and then gives up permanently. The abort
+            // takes effect only after the grace period.
             return step(new Call.AbortJoin(), "the engine has not joined");
         }
-        if (state == SwarmState.HAS_LEADER && !isLabelled()) {
-            return step(new Call.Label(seen.nodeId(), leave.former().id()), "");
+        if (state == SwarmState.HAS_LEADER && !isLabelStepDone()) {
+            return step(new Call.Label(snapshot.nodeId(), leave.former().id()), "");
         }
-        // One try each: the container may be gone by now. The log has the command.
-        Attachment next = leave.setup().attachments().stream()
-                .filter(attachment ->
-                        answered(Action.ATTACH).noneMatch(entry -> entry.call().sameAs(new Call.Attach(attachment))))
-                .findFirst()
-                .orElse(null);
-        if (next != null && (state == SwarmState.HAS_LEADER || state == SwarmState.WORKER)) {
-            return step(new Call.Attach(next), "docker network connect " + next.network() + " " + next.container());
+        Attachment pending = findPendingAttachment().orElse(null);
+        if (pending != null && (state == SwarmState.HAS_LEADER || state == SwarmState.WORKER)) {
+            return step(
+                    new Call.Attach(pending),
+                    "docker network connect " + pending.network() + " " + pending.container());
         }
-        return next == null && !seen.nodeId().isEmpty()
-                ? step(new Call.EndRejoin(), "it has joined again")
-                : new Plan.Wait(Reason.REJOINING, "until the engine has left or joined", world.now());
+        if (pending == null && !snapshot.nodeId().isEmpty()) {
+            return step(new Call.EndRejoin(), "it has joined again");
+        }
+        return new Plan.Wait(Reason.REJOINING, "until the engine has left or joined", world.now());
     }
 
-    /** The labels need a leader, which a new manager may not see at once. */
-    Duration grace(Call call) {
-        return call instanceof Call.AbortJoin || (call instanceof Call.EndRejoin && !isLabelled())
-                ? ENGINE_TIME
-                : Duration.ZERO;
+    /** Returns the next container to reconnect. Each gets one attempt, because the container may be gone by now. */
+    private Optional<Attachment> findPendingAttachment() {
+        return leave.setup().attachments().stream()
+                .filter(attachment -> completedAttempts(Action.ATTACH)
+                        .noneMatch(entry -> entry.call().sameAs(new Call.Attach(attachment))))
+                .findFirst();
     }
 
-    private boolean isLabelled() {
-        return answered(Action.LABEL).anyMatch(entry -> entry.result() == Result.SUCCESS)
-                || answered(Action.LABEL).count() >= LABEL_TRIES;
+    /**
+     * Returns the delay before a step. Only steps that give up are delayed: aborting the join, and ending without
+     * the labels, which need a leader that a new manager may not see at once.
+     */
+    Duration grace(Call operation) {
+        boolean givesUp =
+                operation instanceof Call.AbortJoin || (operation instanceof Call.EndRejoin && !isLabelStepDone());
+        return givesUp ? DOCKER_TIMEOUT : Duration.ZERO;
     }
 
-    private Stream<History.Entry> answered(Action action) {
+    private boolean isLabelStepDone() {
+        return completedAttempts(Action.LABEL).anyMatch(entry -> entry.result() == Result.SUCCESS)
+                || completedAttempts(Action.LABEL).count() >= MAX_LABEL_ATTEMPTS;
+    }
+
+    private Stream<History.Entry> completedAttempts(Action action) {
         return steps.of(action).stream().filter(entry -> entry.result() != Result.UNKNOWN);
     }
 
-    private Plan join() {
+    private Plan planJoin() {
         if (world.hosts().configured() == 0) {
             return new Plan.Refuse(
                     Reason.PEER_CHANNEL_MISSING, "this node has left its swarm and can't ask where to join");
         }
-        // Its successor would start beside it, on the same volume.
-        Optional<TaskContainer> old = world.containers().stream()
-                .filter(task -> task.nodeId().equals(leave.former().id()) || writes(task))
+        // While an old task still runs, its replacement would start beside it on the same volume.
+        Optional<TaskContainer> oldTask = world.containers().stream()
+                .filter(task -> task.nodeId().equals(leave.former().id()) || usesLocalData(task))
                 .findFirst();
-        if (old.isPresent()) {
+        if (oldTask.isPresent()) {
             return new Plan.Refuse(
                     Reason.OLD_TASK_RUNS,
-                    "if it does not end: docker rm --force " + old.get().container());
+                    "if it does not end: docker rm --force " + oldTask.get().container());
         }
         return switch (Rejoin.advertise(world, leave.former())) {
             case AdvertiseAddress.Unusable address -> Rejoin.without(address);
             case AdvertiseAddress.Usable(InetAddress address) ->
-                step(new Call.Join(leave.former(), leave.setup().addresses(), address, agents()), "");
+                step(new Call.Join(leave.former(), leave.setup().addresses(), address, agentsToJoinThrough()), "");
         };
     }
 
-    /** It may be left from an even earlier node on this host. */
-    private boolean writes(TaskContainer task) {
+    /** Returns whether the task uses local data. Such a task may be left from an even earlier node id of this host. */
+    private boolean usesLocalData(TaskContainer task) {
         return world.memory().tasks().services().stream()
-                .anyMatch(one -> one.spec().localData() && one.spec().id().equals(task.serviceId()));
+                .anyMatch(service ->
+                        service.spec().localData() && service.spec().id().equals(task.serviceId()));
     }
 
-    private List<String> agents() {
+    /**
+     * Returns the agents to ask for readmission, in order. Their Raft states are compared by epoch, which counts the
+     * runs of {@code docker swarm init --force-new-cluster}.
+     */
+    private List<String> agentsToJoinThrough() {
         Leaders leaders = Leaders.of(world, leave.former());
-        boolean late = !left.ended().isWithin(NEWEST_COPY_ONLY, world.now());
-        // An old copy with one manager will be discarded, unless a second one joins it.
-        List<String> agents = leaders.all().stream()
-                .filter(copy -> copy.lineage().epoch() >= leave.epoch()
-                        || (late && copy.lineage().epoch() >= leave.former().epoch() && leaders.isShared(copy)))
-                .map(AgentReport::agent)
-                .collect(Collectors.toCollection(ArrayList::new));
-        if (late) {
-            // Each agent gets its turn, so that one with wrong answers can't keep this node out.
+        boolean restrictionExpired = !left.ended().isWithin(NEWEST_STATE_ONLY_PERIOD, world.now());
+        List<String> agents = new ArrayList<>();
+        for (AgentReport report : leaders.all()) {
+            long epoch = report.lineage().epoch();
+            // An older state with a single manager is about to be discarded, and joining it would prevent that.
+            boolean isFallback = restrictionExpired && epoch >= leave.former().epoch() && leaders.isShared(report);
+            if (epoch >= leave.epoch() || isFallback) {
+                agents.add(report.agent());
+            }
+        }
+        if (restrictionExpired) {
+            // Try the agents round-robin, so that one agent with wrong replies cannot keep this node out.
             steps.last(Action.JOIN)
                     .flatMap(last -> ((Call.Join) last.call()).agents().stream().findFirst())
                     .ifPresent(tried -> Collections.rotate(agents, -agents.indexOf(tried) - 1));
@@ -139,7 +160,7 @@ record Rejoining(World world, History.Entry left, Call.Leave leave, History step
         return List.copyOf(agents);
     }
 
-    private static Plan step(Call call, String detail) {
-        return new Plan.Act(call, Reason.REJOINING, detail);
+    private static Plan step(Call operation, String detail) {
+        return new Plan.Act(operation, Reason.REJOINING, detail);
     }
 }

@@ -8,40 +8,41 @@ import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Removes the VXLAN links that the engine left behind.
+ * Removes the VXLAN links that Docker has leaked.
  *
- * <p>To remove an overlay network, the engine moves its VXLAN link to the host's namespace and deletes it there. If the
- * engine ends between the two steps, the link stays until the next reboot. Every task on that network then fails with
- * "error creating vxlan interface: file exists".
+ * <p>To remove an overlay network, Docker moves its VXLAN link to the host's namespace and deletes it there. If
+ * the daemon exits between the two steps, the link stays until the next reboot. Every task on that network then
+ * fails with "error creating vxlan interface: file exists".
  */
 final class RemoveLink implements Rule {
 
-    /** Normally a link stays in the host's namespace only for milliseconds. */
+    /** Time after which a link counts as leaked. Normally it stays in the host's namespace only for milliseconds. */
     private static final Duration STALE_AFTER = Duration.ofSeconds(10);
 
-    /** The engine's names: the VXLAN id, then the start of the network's id. */
-    private static final Pattern NAME = Pattern.compile("vx-[0-9a-f]{6}-[0-9a-z]{5}");
+    private static final Duration SCAN_INTERVAL = Duration.ofSeconds(30);
+
+    /** Matches Docker's link names: the VXLAN id, then the start of the network id. */
+    private static final Pattern VXLAN_LINK_NAME = Pattern.compile("vx-[0-9a-f]{6}-[0-9a-z]{5}");
 
     @Override
     public Plan decide(World world) {
-        List<Call.RemoveLink> links = links(world);
-        return links.isEmpty()
-                ? Plan.allWell()
-                : links.stream()
-                        .filter(link -> world.answers()
-                                .to(new Question.LinkDown(link.index()))
-                                .filter(down -> down.value() && down.heldFor(STALE_AFTER))
-                                .isPresent())
-                        .min(Comparator.comparing(world::isOverLimit))
-                        .<Plan>map(link -> new Plan.Act(link, Reason.STALE_VXLAN, link.subject()))
-                        .orElse(Plan.allWell());
+        List<Plan.Act> actions = findCandidates(world).stream()
+                .filter(removal -> isStale(removal.index(), world))
+                .map(removal -> new Plan.Act(removal, Reason.STALE_VXLAN, removal.subject()))
+                .toList();
+        return Rule.firstWithinLimit(actions, world);
+    }
+
+    private static boolean isStale(int linkIndex, World world) {
+        return world.answers()
+                .to(new Question.LinkDown(linkIndex))
+                .filter(isDown -> isDown.value() && isDown.heldFor(STALE_AFTER))
+                .isPresent();
     }
 
     @Override
@@ -49,19 +50,22 @@ final class RemoveLink implements Rule {
         if (!world.memory().everInSwarm()) {
             return List.of();
         }
-        List<Need> needs = new ArrayList<>(List.of(new Need(new Question.LinksDown(), Duration.ofSeconds(30))));
-        links(world).forEach(link -> needs.add(new Need(new Question.LinkDown(link.index()), STALE_AFTER)));
-        return List.copyOf(needs);
+        List<Need> requests = new ArrayList<>(List.of(new Need(new Question.LinksDown(), SCAN_INTERVAL)));
+        findCandidates(world).forEach(link -> requests.add(new Need(new Question.LinkDown(link.index()), STALE_AFTER)));
+        return List.copyOf(requests);
     }
 
-    private static List<Call.RemoveLink> links(World world) {
-        Map<Integer, String> down = world.answer(new Question.LinksDown()).orElse(Map.of());
-        return down.isEmpty()
-                ? List.of()
-                : new TreeMap<>(down)
-                        .entrySet().stream()
-                                .filter(link -> NAME.matcher(link.getValue()).matches())
-                                .map(link -> new Call.RemoveLink(link.getValue(), link.getKey()))
-                                .toList();
+    /** Returns a removal for each of Docker's VXLAN links that is down, ordered by interface index. */
+    private static List<Call.RemoveLink> findCandidates(World world) {
+        Map<Integer, String> namesByIndex =
+                world.answer(new Question.LinksDown()).orElse(Map.of());
+        if (namesByIndex.isEmpty()) {
+            return List.of();
+        }
+        return namesByIndex.entrySet().stream()
+                .sorted(Map.Entry.comparingByKey())
+                .filter(link -> VXLAN_LINK_NAME.matcher(link.getValue()).matches())
+                .map(link -> new Call.RemoveLink(link.getValue(), link.getKey()))
+                .toList();
     }
 }

@@ -19,46 +19,55 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Returns the standalone containers to the state that they had before this agent restarted Docker. The daemon tries only once to start a
- * container, often before its overlay network exists. And it starts a stopped one with the restart policy {@code always}, which may take
- * the port or the volume of the service that has replaced it.
+ * Returns the standalone containers (those outside any service) to the state that they had before this agent
+ * restarted Docker.
+ *
+ * <p>A restart can change them in both directions. The daemon tries only once to start a container, often before
+ * its overlay network exists. It also starts a stopped container with the restart policy {@code always}, which
+ * may take the port or the volume of the service that has replaced it.
  */
 final class RestoreContainers implements Rule {
-    /** A later change is not attributed to the restart. */
-    private static final Duration WINDOW = Duration.ofMinutes(3);
+    /** How long after a restart a container's change of state is attributed to the restart. */
+    private static final Duration RESTORE_WINDOW = Duration.ofMinutes(3);
 
-    private static final Duration EVERY = Duration.ofSeconds(3);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
 
     @Override
     public Plan decide(World world) {
-        Map<String, StandaloneContainer> before = beforeRestart(world);
-        List<Plan.Act> wishes = new ArrayList<>();
-        for (StandaloneContainer now : world.value(new Question.Standalone()).orElse(List.of())) {
-            StandaloneContainer then = before.get(now.id());
-            if (then == null || then.running() == now.running()) {
+        Map<String, StandaloneContainer> before = statesBeforeRestart(world);
+        List<Plan.Act> actions = new ArrayList<>();
+        for (StandaloneContainer current :
+                world.value(new Question.Standalone()).orElse(List.of())) {
+            StandaloneContainer previous = before.get(current.id());
+            if (previous == null || previous.running() == current.running()) {
                 continue;
             }
-            if (now.running()) {
-                wishes.addFirst(new Plan.Act(new Call.StopContainer(now.id()), Reason.CHANGED_BY_RESTART, now.name()));
-            } else if (now.startedAt().equals(then.startedAt()) && !Recovery.isUnderWay(world)) {
-                // A start can block for 20 s, so the node is activated first.
-                wishes.addLast(new Plan.Act(new Call.StartContainer(now.id()), Reason.CHANGED_BY_RESTART, now.name()));
+            if (current.running()) {
+                actions.addFirst(
+                        new Plan.Act(new Call.StopContainer(current.id()), Reason.CHANGED_BY_RESTART, current.name()));
+            } else if (current.startedAt().equals(previous.startedAt()) && !Recovery.isUnderWay(world)) {
+                // The container has not run since the restart. Starting it can block for 20 s, so the recovery of the
+                // node finishes first.
+                actions.addLast(
+                        new Plan.Act(new Call.StartContainer(current.id()), Reason.CHANGED_BY_RESTART, current.name()));
             }
         }
-        return Rule.firstWithinLimit(wishes, world);
+        return Rule.firstWithinLimit(actions, world);
     }
 
     @Override
     public List<Need> needs(World world) {
-        return beforeRestart(world).isEmpty() ? List.of() : List.of(new Need(new Question.Standalone(), EVERY));
+        return statesBeforeRestart(world).isEmpty()
+                ? List.of()
+                : List.of(new Need(new Question.Standalone(), POLL_INTERVAL));
     }
 
-    /** {@return the containers of the recent restarts that this agent has not restored yet, by id} */
-    private static Map<String, StandaloneContainer> beforeRestart(World world) {
+    /** Returns the state that the containers had before a recent restart, by id. Restored containers are left out. */
+    private static Map<String, StandaloneContainer> statesBeforeRestart(World world) {
         Map<String, StandaloneContainer> before = new HashMap<>();
         for (History.Entry entry : world.history().entries()) {
             if (entry.call() instanceof Call.RestartEngine restart && mayHaveRestarted(entry, world)) {
-                restart.containers().forEach(each -> before.putIfAbsent(each.id(), each));
+                restart.containers().forEach(container -> before.putIfAbsent(container.id(), container));
             } else if (entry.result() == Result.SUCCESS && entry.act().reason() == Reason.CHANGED_BY_RESTART) {
                 before.remove(entry.act().subject());
             }
@@ -66,12 +75,15 @@ final class RestoreContainers implements Rule {
         return before;
     }
 
-    /** If the command failed and the daemon kept running, whoever changes a container now means it. */
+    /**
+     * Returns whether the journal entry may have restarted the daemon recently. If the command failed and the daemon
+     * kept running, any change of a container is intentional.
+     */
     private static boolean mayHaveRestarted(History.Entry restart, World world) {
         Timed<Engine.Reading> poll = world.engine().poll();
         return restart.wasMade()
                 && poll != null
-                && restart.ended().isWithin(WINDOW, world.now())
+                && restart.ended().isWithin(RESTORE_WINDOW, world.now())
                 && (restart.result() != Result.FAILURE || restart.begun().isBefore(poll.since()));
     }
 }

@@ -5,39 +5,59 @@ import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * One thing that the agent may want to do. Pure and without state. It leaves the policy, limits, the age of its facts and the turn of other
- * hosts to the gate.
+ * Proposes one kind of repair, such as forcing a new cluster or removing a leaked network link. Each
+ * reconciliation round evaluates all {@link Rules} against the {@link World}, the immutable snapshot of what the
+ * agent knows.
+ *
+ * <p>Rules are stateless and perform no I/O. A proposed action runs only if the
+ * {@link dev.holdfast.swarm.core.gate.Gate} admits it, so rules need not check the heal mode, rate limits, stale
+ * data or actions of other hosts.
  */
 public interface Rule {
 
-    /** {@return what it wants now, or why it wants nothing} */
+    /** Returns the action that this rule proposes now, or the reason why it proposes none. */
     Plan decide(World world);
 
-    /** {@return what it must know now, besides the engine's state} All of it is asked again right before a call. */
+    /**
+     * Returns the queries whose results this rule needs now, besides Docker's Swarm state. All of them are repeated
+     * right before the rule's action runs.
+     */
     default List<Need> needs(World world) {
         return List.of();
     }
 
-    /** {@return for how long it must have wanted that without a break} Many faults end by themselves. */
-    default Duration grace(Plan.Act wish, World world) {
+    /**
+     * Returns how long the rule must have proposed the action without interruption before it runs. The delay gives
+     * transient faults time to end.
+     */
+    default Duration grace(Plan.Act action, World world) {
         return Duration.ZERO;
     }
 
-    /** {@return the question for other hosts' objection} They may act on it, so it is asked only while the gate has none of its own. */
-    default Optional<Question<Optional<Plan>>> consent(Plan.Act wish, World world) {
+    /**
+     * Returns the query that asks other hosts to agree to the action, or empty if no agreement is needed. The
+     * query's result is their objection, if any. The other hosts may act on the query, so it is sent only after all
+     * other checks of the gate have passed.
+     */
+    default Optional<Question<Optional<Plan>>> consent(Plan.Act action, World world) {
         return Optional.empty();
     }
 
-    /** {@return the first wish that its limit allows, else the first} One subject must not hold up the others. */
-    static Plan firstWithinLimit(List<Plan.Act> wishes, World world) {
-        return wishes.isEmpty()
-                ? Plan.allWell()
-                : Collections.min(wishes, Comparator.comparing(wish -> world.isOverLimit(wish.call())));
+    /**
+     * Returns the first action that is within its rate limit, so that one failing target does not block the others.
+     * If all actions are over their limit, returns the first.
+     */
+    static Plan firstWithinLimit(List<Plan.Act> actions, World world) {
+        if (actions.isEmpty()) {
+            return Plan.allWell();
+        }
+        return actions.stream()
+                .filter(action -> !world.isOverLimit(action.call()))
+                .findFirst()
+                .orElse(actions.getFirst());
     }
 }

@@ -10,30 +10,33 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** All rules. If the gate admits the wishes of several, the first one is carried out. */
+/**
+ * All {@link Rule}s, in order of priority. If several rules propose an admissible action in one reconciliation
+ * round, only the first action runs. Each constant gives its rule a name and delegates to it.
+ */
 public enum Rules implements LabelledEnum, Rule {
-    // Data comes first: after a force, Swarm moves tasks within seconds.
+    // Pinning services to the hosts with their data comes first, because Swarm moves tasks within seconds of a force.
     PIN(new Pin()),
 
-    // The quorum.
+    // A force (docker swarm init --force-new-cluster) restores a lost quorum.
     FORCE(new ForceNewCluster(Conditions.ALL)),
 
-    // The recovery from a force.
+    // These rules repair the side effects of a force.
     RECOVER(new Recover()),
     RESTORE_CONTAINERS(new RestoreContainers()),
     ACTIVATE(new Activate()),
     START_SERVICE(new StartService()),
     REJOIN_GOSSIP(new RejoinGossip()),
 
-    // The kernel.
+    // These rules repair the kernel's network state.
     RECONNECT(new Reconnect()),
     REMOVE_LINK(new RemoveLink()),
 
-    // The managers.
+    // These rules bring back managers that have dropped out of the Swarm.
     REJOIN(new Rejoin()),
     OLD_ENTRIES(new OldEntries()),
 
-    // Last, because any other action may need the pins.
+    // Unpinning comes last, because any other action may need the pins.
     UNPIN(new Unpin());
 
     @SuppressWarnings("ImmutableEnumChecker")
@@ -54,12 +57,12 @@ public enum Rules implements LabelledEnum, Rule {
     }
 
     @Override
-    public Duration grace(Plan.Act wish, World world) {
-        return rule.grace(wish, world);
+    public Duration grace(Plan.Act action, World world) {
+        return rule.grace(action, world);
     }
 
     @Override
-    public Optional<Question<Optional<Plan>>> consent(Plan.Act wish, World world) {
-        return rule.consent(wish, world);
+    public Optional<Question<Optional<Plan>>> consent(Plan.Act action, World world) {
+        return rule.consent(action, world);
     }
 }

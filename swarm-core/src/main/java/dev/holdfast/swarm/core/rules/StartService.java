@@ -16,62 +16,82 @@ import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Starts the services that healing has stopped and Swarm does not start again; see {@link StoppedTasks}. */
+/**
+ * Restarts the services whose tasks Holdfast stopped while it healed the Swarm, and that Swarm does not replace
+ * because of their restart policy. {@link StoppedTasks} finds these tasks.
+ */
 final class StartService implements Rule {
 
-    private static final int MAX_TRIES = 3;
-    private static final Duration SOON = Duration.ofSeconds(5);
-    private static final Duration SELDOM = Duration.ofMinutes(1);
+    private static final int MAX_ATTEMPTS = 3;
+    private static final Duration FAST_POLL_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofMinutes(1);
+    /** Time for a successful start to show in the task list. */
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     @Override
     public Plan decide(World world) {
-        Workload all = world.workload().orElse(null);
-        Map<SwarmTask, History.Entry> left = all == null ? Map.of() : StoppedTasks.left(world, all.tasks());
-        if (all == null || left.isEmpty()) {
+        Workload workload = world.workload().orElse(null);
+        if (workload == null) {
+            return Plan.allWell();
+        }
+        Map<SwarmTask, History.Entry> stoppedBy = StoppedTasks.left(world, workload.tasks());
+        if (stoppedBy.isEmpty()) {
             return Plan.allWell();
         }
         if (Recovery.isUnderWay(world)) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "the heal has not ended", world.now());
         }
-        var tasksOf = SwarmTask.byService(all.tasks());
-        return all.services().stream()
-                .filter(service -> tasksOf.apply(service).stream()
-                        .map(left::get)
-                        .anyMatch(stop -> stop != null && isOwed(service, stop, world)))
-                .filter(service -> StoppedTasks.mayStart(service, tasksOf.apply(service), left.keySet()))
-                .map(service ->
-                        new Plan.Act(new Call.StartService(service.id()), Reason.STOPPED_BY_FORCE, service.name()))
-                // One that the gate refuses must not hold up the others.
-                .min(Comparator.comparing(
-                        act -> world.isOverLimit(act.call()) || DataCheck.of(act, world) instanceof Plan.Refuse))
-                .map(Plan.class::cast)
-                .orElse(Plan.allWell());
+        var tasksOf = SwarmTask.byService(workload.tasks());
+        List<Plan.Act> actions = new ArrayList<>();
+        for (SwarmService service : workload.services()) {
+            List<SwarmTask> tasks = tasksOf.apply(service);
+            boolean startDue = tasks.stream()
+                    .map(stoppedBy::get)
+                    .anyMatch(stop -> stop != null && isStartDue(service, stop, world));
+            if (startDue && StoppedTasks.mayStart(service, tasks, stoppedBy.keySet())) {
+                actions.add(new Plan.Act(new Call.StartService(service.id()), Reason.STOPPED_BY_FORCE, service.name()));
+            }
+        }
+        if (actions.isEmpty()) {
+            return Plan.allWell();
+        }
+        // A start that would be refused must not hold up the other services.
+        return actions.stream()
+                .filter(action -> !wouldBeRefused(action, world))
+                .findFirst()
+                .orElse(actions.getFirst());
+    }
+
+    private static boolean wouldBeRefused(Plan.Act action, World world) {
+        return world.isOverLimit(action.call()) || DataCheck.of(action, world) instanceof Plan.Refuse;
     }
 
     @Override
     public List<Need> needs(World world) {
-        return world.hasLeader()
-                ? List.of(new Need(
-                        new Question.Services(),
-                        world.history().hasChangedSince(world.now().minus(SELDOM)) ? SOON : SELDOM))
-                : List.of();
+        if (!world.hasLeader()) {
+            return List.of();
+        }
+        boolean actedRecently = world.history().hasChangedSince(world.now().minus(IDLE_POLL_INTERVAL));
+        return List.of(new Need(new Question.Services(), actedRecently ? FAST_POLL_INTERVAL : IDLE_POLL_INTERVAL));
     }
 
-    /** A start that has worked shows in the tasks only after a moment. */
-    private static boolean isOwed(SwarmService service, History.Entry stop, World world) {
-        List<History.Entry> tries = world.history().after(stop).of(Action.START_SERVICE).stream()
+    /** Returns whether a first start or a retry is due since the journal entry that stopped the service. */
+    private static boolean isStartDue(SwarmService service, History.Entry stop, World world) {
+        List<History.Entry> attempts = world.history().after(stop).of(Action.START_SERVICE).stream()
                 .filter(entry -> entry.call().subject().equals(service.id()))
                 .toList();
-        return tries.isEmpty()
-                || (tries.stream()
-                                        .filter(entry -> entry.result() != Result.UNKNOWN)
-                                        .count()
-                                < MAX_TRIES
-                        && !service.changing()
-                        && !tries.getLast().ended().isWithin(SOON.multipliedBy(2), world.now()));
+        if (attempts.isEmpty()) {
+            return true;
+        }
+        long completedAttempts = attempts.stream()
+                .filter(entry -> entry.result() != Result.UNKNOWN)
+                .count();
+        return completedAttempts < MAX_ATTEMPTS
+                && !service.changing()
+                && !attempts.getLast().ended().isWithin(RETRY_DELAY, world.now());
     }
 }

@@ -19,82 +19,103 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Removes the pins of services that run again. Any manager does, because the host that made them may be gone. */
+/**
+ * Removes the pins of services that are running again. A pin is the temporary placement constraint with which
+ * {@link Pin} keeps a service on the host that has its data. Every manager applies this rule, because the host
+ * that added a pin may be gone.
+ */
 final class Unpin implements Rule {
 
-    /** For so long after an action, the leader may still list a stopped task as running. */
-    private static final Duration SETTLE = Duration.ofSeconds(45);
+    /** How long after an action the leader may still list a stopped task as running. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(45);
 
-    /** For so long a pin waits for the action that it was made for. */
-    private static final Duration KEPT_FOR_ACTION = Duration.ofMinutes(10);
+    /** How long a pin is kept for a pending action that may need it. */
+    private static final Duration PENDING_ACTION_TIMEOUT = Duration.ofMinutes(10);
 
-    private static final Duration OWN_PIN = Duration.ofSeconds(15);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(15);
+    private static final Duration OWN_PIN_GRACE = Duration.ofSeconds(15);
 
-    /** The host that made a pin knows best what is still to come. */
-    private static final Duration FOREIGN_PIN = Duration.ofMinutes(5);
+    /** Longer grace period for another host's pin, because only that host knows which actions are still pending. */
+    private static final Duration FOREIGN_PIN_GRACE = Duration.ofMinutes(5);
 
     @Override
     public Plan decide(World world) {
-        SwarmSnapshot seen = world.engine().withLeader().orElse(null);
-        if (seen == null || world.value(new Question.Services()).isEmpty()) {
+        SwarmSnapshot snapshot = world.engine().withLeader().orElse(null);
+        if (snapshot == null || world.value(new Question.Services()).isEmpty()) {
             return Plan.allWell();
         }
-        TaskMap map = world.memory().tasks();
-        List<Call.Tie> ties = new ArrayList<>();
-        for (TaskMap.Service service : map.services()) {
+        TaskMap taskMap = world.memory().tasks();
+        List<Call.Tie> removablePins = new ArrayList<>();
+        for (TaskMap.Service service : taskMap.services()) {
             SwarmService spec = service.spec();
             String host = spec.labels().get(SwarmService.PIN);
-            if (host != null
-                    && map.runs(service)
-                    && !spec.changing()
-                    && service.nodes().stream()
-                            .allMatch(node ->
-                                    (spec.isReleased() || map.host(node).equals(host)) && stays(node, seen, world))) {
-                ties.add(new Call.Tie(spec.id(), spec.name(), host));
+            if (host != null && isSettled(service, host, snapshot, world)) {
+                removablePins.add(new Call.Tie(spec.id(), spec.name(), host));
             }
         }
-        if (ties.isEmpty() || Recovery.isUnderWay(world) || mayStopTasks(world)) {
+        if (removablePins.isEmpty() || Recovery.isUnderWay(world) || mayRescheduleTasks(world)) {
             return Plan.allWell();
         }
-        Set<String> made = Pin.made(world.history());
-        List<Call.Tie> own =
-                ties.stream().filter(tie -> made.contains(tie.serviceId())).toList();
-        return own.isEmpty()
-                ? new Plan.Act(new Call.Unpin(ties), Reason.PIN_LEFT_OVER, Call.Tie.text(ties))
-                : new Plan.Act(new Call.Unpin(own), Reason.BACK_AT_HOME, Call.Tie.text(own));
+        Set<String> pinnedByThisHost = Pin.made(world.history());
+        List<Call.Tie> ownPins = removablePins.stream()
+                .filter(pin -> pinnedByThisHost.contains(pin.serviceId()))
+                .toList();
+        if (ownPins.isEmpty()) {
+            return new Plan.Act(new Call.Unpin(removablePins), Reason.PIN_LEFT_OVER, Call.Tie.text(removablePins));
+        }
+        return new Plan.Act(new Call.Unpin(ownPins), Reason.BACK_AT_HOME, Call.Tie.text(ownPins));
     }
 
-    /** A manager that raft does not reach may have to leave and join again. If it does so much later, it gets new pins. */
-    private static boolean stays(String id, SwarmSnapshot seen, World world) {
-        return !Readmission.leaving(world).contains(id)
-                && seen.node(id)
-                        .filter(node -> !node.isManagerByRole()
-                                || !Moment.later(
-                                                world.timers().nodes().membershipSince(node),
-                                                world.timers().calm().nodes().since())
-                                        .isWithin(KEPT_FOR_ACTION, world.now())
-                                || (node.manager() != null && node.manager().isReached()))
-                        .isPresent();
+    /** Returns whether the service runs steadily where it belongs, on nodes that will stay in the Swarm. */
+    private static boolean isSettled(TaskMap.Service service, String pinnedHost, SwarmSnapshot snapshot, World world) {
+        TaskMap taskMap = world.memory().tasks();
+        if (!taskMap.runs(service) || service.spec().changing()) {
+            return false;
+        }
+        boolean correctlyPlaced = service.spec().isReleased()
+                || service.nodes().stream()
+                        .allMatch(nodeId -> taskMap.host(nodeId).equals(pinnedHost));
+        return correctlyPlaced && service.nodes().stream().allMatch(nodeId -> willStayInSwarm(nodeId, snapshot, world));
     }
 
-    private static boolean mayStopTasks(World world) {
-        boolean wanted = world.timers().wishes().stream()
-                .anyMatch(wish -> DataCheck.movesTasks(wish.value().action()));
+    private static boolean willStayInSwarm(String nodeId, SwarmSnapshot snapshot, World world) {
+        SwarmNode node = snapshot.node(nodeId).orElse(null);
+        if (node == null || Readmission.leaving(world).contains(nodeId)) {
+            return false;
+        }
+        boolean reachableInRaft = node.manager() != null && node.manager().isReached();
+        if (!node.isManagerByRole() || reachableInRaft) {
+            return true;
+        }
+        // An unreachable manager may have to leave and rejoin. If that happens much later, it gets new pins.
+        Moment lastChange = Moment.later(
+                world.timers().nodes().membershipSince(node),
+                world.timers().calm().nodes().since());
+        return !lastChange.isWithin(PENDING_ACTION_TIMEOUT, world.now());
+    }
+
+    /** Returns whether a recent or pending action of this host may still cause Swarm to reschedule tasks. */
+    private static boolean mayRescheduleTasks(World world) {
+        boolean movePending = world.timers().wishes().stream()
+                .anyMatch(pending -> DataCheck.movesTasks(pending.value().action()));
+        Duration window = movePending ? PENDING_ACTION_TIMEOUT : SETTLE_TIME;
         return world.history().entries().stream()
-                .anyMatch(entry -> entry.wasMade()
-                        && (entry.action() == Action.PIN
-                                || entry.action() == Action.UNPIN
-                                || DataCheck.movesTasks(entry.action()))
-                        && entry.ended().isWithin(wanted ? KEPT_FOR_ACTION : SETTLE, world.now()));
+                .filter(entry -> entry.wasMade() && affectsPlacement(entry.action()))
+                .anyMatch(entry -> entry.ended().isWithin(window, world.now()));
+    }
+
+    private static boolean affectsPlacement(Action action) {
+        return action == Action.PIN || action == Action.UNPIN || DataCheck.movesTasks(action);
     }
 
     @Override
     public List<Need> needs(World world) {
-        return world.hasLeader() ? List.of(new Need(new Question.Services(), OWN_PIN)) : List.of();
+        return world.hasLeader() ? List.of(new Need(new Question.Services(), POLL_INTERVAL)) : List.of();
     }
 
     @Override
-    public Duration grace(Plan.Act wish, World world) {
-        return wish.reason() == Reason.BACK_AT_HOME ? OWN_PIN : FOREIGN_PIN;
+    public Duration grace(Plan.Act action, World world) {
+        boolean isOwnPin = action.reason() == Reason.BACK_AT_HOME;
+        return isOwnPin ? OWN_PIN_GRACE : FOREIGN_PIN_GRACE;
     }
 }

@@ -11,61 +11,73 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** When the services are checked as a client meets them: after a change, until they pass, and otherwise seldom. */
+/**
+ * Schedules the checks of published ports and overlay networks that {@link ServiceHealth} evaluates. The checks
+ * open real connections, so they run often only after a change or while they fail, and rarely otherwise.
+ */
 public final class CheckSchedule {
 
-    /** One round of checks. */
+    /** The queries that make up one complete check. */
     public static final List<Question<?>> QUESTIONS =
             List.of(new Question.Networks(), new Question.LivingNodes(), new Question.Clients());
 
-    /** Time for a change to reach all engines. */
-    private static final Duration SETTLE = Duration.ofSeconds(15);
+    /** Time for a change to propagate to all Docker daemons. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(15);
 
-    private static final Duration MAX_RECHECK = Duration.ofMinutes(1);
-    private static final Duration SOON = Duration.ofSeconds(5);
+    /** While a check fails, its interval is the time since the nodes last changed, divided by this number. */
+    private static final int BACKOFF_DIVISOR = 4;
 
-    /** A short partition can go unnoticed and still break names and networks. */
-    private static final Duration ROUTINE = Duration.ofMinutes(10);
+    private static final Duration MAX_RECHECK_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration FAST_INTERVAL = Duration.ofSeconds(5);
+
+    /** Interval while all checks pass. A short partition can go unnoticed and still break DNS and overlay networks. */
+    private static final Duration IDLE_INTERVAL = Duration.ofMinutes(10);
 
     private CheckSchedule() {}
 
+    /** Returns the queries to poll now, each with its interval. A worker checks only its own gossip port. */
     public static List<Need> needs(World world) {
-        SwarmSnapshot seen = world.engine().withLeader().orElse(null);
-        if (seen == null && !world.engine().is(SwarmState.WORKER)) {
+        SwarmSnapshot snapshot = world.engine().withLeader().orElse(null);
+        if (snapshot == null && !world.engine().is(SwarmState.WORKER)) {
             return List.of();
         }
-        List<Need> needs = new ArrayList<>();
-        needs.add(new Need(
-                new Question.Listens(), world.answer(new Question.Listens()).orElse(false) ? SETTLE : SOON));
-        Duration calm = world.now().since(world.timers().calm().nodes().since());
-        // The answers from before a change of the nodes are dropped meanwhile.
-        if (seen != null && calm.compareTo(SETTLE) >= 0) {
-            Duration regular = hasFault(world, seen)
-                    ? Duration.ofSeconds(Math.clamp(calm.toSeconds() / 4, SETTLE.toSeconds(), MAX_RECHECK.toSeconds()))
-                    : ROUTINE;
-            QUESTIONS.forEach(question -> needs.add(new Need(question, isWanted(question, world) ? SOON : regular)));
+        List<Need> requests = new ArrayList<>();
+        boolean gossipPortOpen = world.answer(new Question.Listens()).orElse(false);
+        requests.add(new Need(new Question.Listens(), gossipPortOpen ? SETTLE_TIME : FAST_INTERVAL));
+        Duration nodesStableFor =
+                world.now().since(world.timers().calm().nodes().since());
+        // The checks pause after a change of the nodes, which also discards their stale results.
+        if (snapshot != null && nodesStableFor.compareTo(SETTLE_TIME) >= 0) {
+            Duration interval = hasFault(world, snapshot) ? recheckInterval(nodesStableFor) : IDLE_INTERVAL;
+            QUESTIONS.forEach(
+                    query -> requests.add(new Need(query, isOutdated(query, world) ? FAST_INTERVAL : interval)));
         }
-        return List.copyOf(needs);
+        return List.copyOf(requests);
     }
 
-    private static boolean hasFault(World world, SwarmSnapshot seen) {
+    private static Duration recheckInterval(Duration nodesStableFor) {
+        long seconds = nodesStableFor.toSeconds() / BACKOFF_DIVISOR;
+        return Duration.ofSeconds(Math.clamp(seconds, SETTLE_TIME.toSeconds(), MAX_RECHECK_INTERVAL.toSeconds()));
+    }
+
+    private static boolean hasFault(World world, SwarmSnapshot snapshot) {
         return world.value(new Question.Networks()).isEmpty()
-                || !NetworkCheck.of(world, seen).stream().allMatch(CheckResult::good)
+                || !NetworkCheck.of(world, snapshot).stream().allMatch(CheckResult::good)
                 || world.value(new Question.Clients())
-                        .map(all -> all.stream().anyMatch(check -> !check.good()))
+                        .map(checks -> checks.stream().anyMatch(check -> !check.good()))
                         .orElse(true);
     }
 
-    /** Clients must also reach a service that has just come. */
-    private static boolean isWanted(Question<?> question, World world) {
-        Moment settled = world.timers().calm().serving().since().plus(SETTLE);
-        return !world.now().isBefore(settled) && isOlder(question, settled, world);
+    /** Returns whether the set of running services has changed and settled since the query last ran. */
+    private static boolean isOutdated(Question<?> query, World world) {
+        Moment settledAt = world.timers().calm().serving().since().plus(SETTLE_TIME);
+        return !world.now().isBefore(settledAt) && hasNotRunSince(query, settledAt, world);
     }
 
-    private static boolean isOlder(Question<?> question, Moment then, World world) {
+    private static boolean hasNotRunSince(Question<?> query, Moment time, World world) {
         return world.answers()
-                .to(question)
-                .map(answer -> answer.asked().isBefore(then))
+                .to(query)
+                .map(result -> result.asked().isBefore(time))
                 .orElse(true);
     }
 }

@@ -13,24 +13,27 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Plans a restart of this host's Docker daemon. */
+/**
+ * Plans a restart of this host's Docker daemon for the rules that repair its overlay networking. The restart is
+ * refused if no restart command is configured or the daemon would not work afterwards.
+ */
 public final class DaemonRestart {
     private DaemonRestart() {}
 
-    /** {@return the facts that {@link #plan} reads} */
-    public static List<Need> needs(Duration every) {
+    /** Returns the queries whose results {@link #plan} needs. */
+    public static List<Need> needs(Duration interval) {
         return List.of(
-                new Need(new Question.DaemonStatus(), every),
-                new Need(new Question.Containers(), every),
-                new Need(new Question.Standalone(), every));
+                new Need(new Question.DaemonStatus(), interval),
+                new Need(new Question.Containers(), interval),
+                new Need(new Question.Standalone(), interval));
     }
 
-    /** {@return why the daemon can't be restarted, or would not work afterwards; empty if nothing is known against it} */
+    /** Returns a refusal if the daemon cannot be restarted or would not work afterwards. */
     static Optional<Plan> obstacle(World world) {
-        return obstacleText(world).map(text -> new Plan.Refuse(Reason.CANNOT_RESTART, text));
+        return describeBlocker(world).map(text -> new Plan.Refuse(Reason.CANNOT_RESTART, text));
     }
 
-    private static Optional<String> obstacleText(World world) {
+    private static Optional<String> describeBlocker(World world) {
         if (world.settings().heal().restartEngine().isEmpty()) {
             return Optional.of("swarm.heal.restart-engine names no command");
         }
@@ -41,7 +44,10 @@ public final class DaemonRestart {
         return world.value(new Question.DaemonStatus()).map(Daemon::startError);
     }
 
-    /** {@return the restart, with the standalone containers whose state must be restored afterwards} */
+    /**
+     * Returns the restart action, or the reason to wait or refuse. The action records the standalone containers, so
+     * that their state can be restored afterwards.
+     */
     public static Plan plan(World world, Reason reason) {
         List<StandaloneContainer> containers =
                 world.value(new Question.Standalone()).orElse(null);
@@ -49,7 +55,7 @@ public final class DaemonRestart {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
         }
         List<StandaloneContainer> affected = containers.stream()
-                .filter(each -> each.running() || each.startsWithDaemon())
+                .filter(container -> container.running() || container.startsWithDaemon())
                 .toList();
         return obstacle(world)
                 .orElseGet(() -> new Plan.Act(new Call.RestartEngine(StoppedTasks.here(world), affected), reason, ""));

@@ -17,56 +17,64 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Whether the overlay networks are whole, as the engines themselves show it. No container has a say in this. */
+/**
+ * Checks the overlay networks for {@link ServiceHealth}: whether each node's gossip port (7946) is open, whether
+ * this daemon gossips with all other nodes, and whether its load balancers still work. The checks use only data
+ * from the Docker daemons, so an application container cannot influence them.
+ */
 public final class NetworkCheck {
 
     private NetworkCheck() {}
 
-    /** {@return the checks for which there are answers; this node's own come first} */
-    public static List<CheckResult> of(World world, SwarmSnapshot seen) {
+    /** Returns the results of all checks whose data has been polled. The results for this node come first. */
+    public static List<CheckResult> of(World world, SwarmSnapshot snapshot) {
         List<CheckResult> checks = new ArrayList<>();
-        world.answer(new Question.Listens()).ifPresent(open -> checks.add(ownPort(seen, open)));
-        Optional<Set<String>> living = world.answer(new Question.LivingNodes());
+        world.answer(new Question.Listens()).ifPresent(open -> checks.add(ownPort(snapshot, open)));
+        Optional<Set<String>> reachableNodeIds = world.answer(new Question.LivingNodes());
         Overlay overlay = world.value(new Question.Networks()).orElse(null);
-        Workload all = world.value(new Question.Services()).orElse(null);
-        if (overlay != null && all != null) {
-            loadBalancers(seen, all, world.memory().announcements().staleIn(overlay))
+        Workload workload = world.value(new Question.Services()).orElse(null);
+        if (overlay != null && workload != null) {
+            checkLoadBalancers(
+                            snapshot, workload, world.memory().announcements().staleIn(overlay))
                     .ifPresent(checks::add);
-            if (usesOverlay(all)) {
-                checks.addAll(gossip(seen, overlay, living.orElse(Set.of())));
+            if (usesOverlay(workload)) {
+                checks.addAll(gossip(snapshot, overlay, reachableNodeIds.orElse(Set.of())));
             }
         } else if (overlay == null && world.answer(new Question.Networks()).isPresent()) {
             checks.add(CheckResult.notChecked(
                     Kind.OVERLAY, "load balancers, because the engine does not list its networks"));
         }
-        living.ifPresent(ids -> checks.addAll(otherPorts(seen, ids)));
+        reachableNodeIds.ifPresent(ids -> checks.addAll(checkOtherGossipPorts(snapshot, ids)));
         return checks;
     }
 
-    static CheckResult ownPort(SwarmSnapshot seen, boolean open) {
-        String text = open
-                ? "overlay network of " + seen.self().map(SwarmNode::hostname).orElse("this node")
-                        + ": accepts connections"
-                : "the overlay network of this node is dead: nothing listens on port 7946; while the Swarm has a leader, systemctl restart docker ends that";
-        return CheckResult.ofNode(Kind.NETWORK, seen.nodeId(), open, text);
+    static CheckResult ownPort(SwarmSnapshot snapshot, boolean open) {
+        if (!open) {
+            String text = "the overlay network of this node is dead: nothing listens on port 7946;"
+                    + " while the Swarm has a leader, systemctl restart docker ends that";
+            return CheckResult.ofNode(Kind.NETWORK, snapshot.nodeId(), false, text);
+        }
+        String hostname = snapshot.self().map(SwarmNode::hostname).orElse("this node");
+        return CheckResult.ofNode(
+                Kind.NETWORK, snapshot.nodeId(), true, "overlay network of " + hostname + ": accepts connections");
     }
 
-    private static List<CheckResult> otherPorts(SwarmSnapshot seen, Set<String> living) {
-        // A host that has joined again is also listed under its old id.
-        Set<String> ready = seen.nodes().stream()
+    private static List<CheckResult> checkOtherGossipPorts(SwarmSnapshot snapshot, Set<String> reachableNodeIds) {
+        // Compare by address, because a host that has rejoined is also listed as down under its old node id.
+        Set<String> readyAddresses = snapshot.nodes().stream()
                 .filter(SwarmNode::isReady)
                 .map(SwarmNode::hostAddress)
                 .collect(Collectors.toSet());
         List<CheckResult> checks = new ArrayList<>();
-        for (SwarmNode node : seen.nodes()) {
-            boolean open = living.contains(node.id());
+        for (SwarmNode node : snapshot.nodes()) {
+            boolean open = reachableNodeIds.contains(node.id());
             if (node.isReady()
-                    && !node.id().equals(seen.nodeId())
+                    && !node.id().equals(snapshot.nodeId())
                     && !node.hostAddress().isEmpty()) {
                 String state = open ? ": accepts connections" : ": does not answer; open port 7946, TCP and UDP";
                 checks.add(CheckResult.ofNode(
                         Kind.OVERLAY, node.id(), open, "overlay network of " + node.hostname() + state));
-            } else if (open && !node.isUnknown() && !ready.contains(node.hostAddress())) {
+            } else if (open && !node.isUnknown() && !readyAddresses.contains(node.hostAddress())) {
                 String text = node.hostname()
                         + " is up, but the leader does not hear its engine; its old tasks may still get traffic."
                         + " If that lasts, run there: systemctl restart docker";
@@ -76,21 +84,25 @@ public final class NetworkCheck {
         return checks;
     }
 
-    /** {@return whether any service depends on the gossip between the nodes} */
-    public static boolean usesOverlay(Workload all) {
-        return all.services().stream()
+    /** Returns whether any service uses an overlay network, and so depends on the gossip between the nodes. */
+    public static boolean usesOverlay(Workload workload) {
+        return workload.services().stream()
                         .flatMap(service -> service.ports().stream())
                         .anyMatch(SwarmService.PublishedPort::ingress)
-                || all.tasks().stream()
+                || workload.tasks().stream()
                         .anyMatch(task -> task.isRunning() && !task.addresses().isEmpty());
     }
 
-    /** A stale load balancer still reaches the tasks on this node. */
-    private static Optional<CheckResult> loadBalancers(SwarmSnapshot seen, Workload all, List<LoadBalancer> stale) {
+    /**
+     * Reports the load balancers that went stale when {@code docker swarm init --force-new-cluster} restarted the
+     * gossip. A stale load balancer still reaches local tasks, so it fails only if it has tasks on other nodes.
+     */
+    private static Optional<CheckResult> checkLoadBalancers(
+            SwarmSnapshot snapshot, Workload workload, List<LoadBalancer> stale) {
         List<LoadBalancer> failing = stale.stream()
-                .filter(each -> TaskCheck.running(seen, all).stream()
-                        .anyMatch(task -> !task.nodeId().equals(seen.nodeId())
-                                && each.serviceIds().contains(task.serviceId())))
+                .filter(balancer -> TaskCheck.running(snapshot, workload).stream()
+                        .anyMatch(task -> !task.nodeId().equals(snapshot.nodeId())
+                                && balancer.serviceIds().contains(task.serviceId())))
                 .toList();
         if (failing.isEmpty()) {
             return Optional.empty();
@@ -98,53 +110,56 @@ public final class NetworkCheck {
         String text = "since a force, connections through this node to tasks on other nodes hang ("
                 + LoadBalancer.networks(failing)
                 + "); a restart of Docker on this node ends that: systemctl restart docker";
-        return Optional.of(CheckResult.ofNode(Kind.OVERLAY, seen.nodeId(), false, text));
+        return Optional.of(CheckResult.ofNode(Kind.OVERLAY, snapshot.nodeId(), false, text));
     }
 
     /**
-     * An engine looks for gossip only at the managers that it knew when it started. So the restart of one manager joins
-     * all managers, but a worker that never knew the remaining ones needs a restart of its own.
+     * Reports the nodes that are missing from this daemon's gossip. A daemon searches for peers only among the
+     * managers that it knew when it started. Restarting one manager therefore reunites all managers, but a worker
+     * that never knew the remaining managers needs its own restart.
+     *
+     * @param reachableNodeIds the ids of the nodes whose gossip port accepts connections
      */
-    static List<CheckResult> gossip(SwarmSnapshot seen, Overlay overlay, Set<String> living) {
+    static List<CheckResult> gossip(SwarmSnapshot snapshot, Overlay overlay, Set<String> reachableNodeIds) {
         if (overlay.lacksGossip()) {
             String text =
                     "this engine has no gossip, so it finds no name and no other node; systemctl restart docker on this node ends that";
-            return List.of(CheckResult.ofNode(Kind.OVERLAY, seen.nodeId(), false, text));
+            return List.of(CheckResult.ofNode(Kind.OVERLAY, snapshot.nodeId(), false, text));
         }
-        List<SwarmNode> unmatched = seen.nodes().stream()
+        List<SwarmNode> unmatched = snapshot.nodes().stream()
                 .filter(node -> node.isReady()
-                        && !node.id().equals(seen.nodeId())
+                        && !node.id().equals(snapshot.nodeId())
                         && !overlay.peers().contains(node.hostAddress()))
                 .toList();
-        // A worker may gossip from another address than the leader lists. A manager has only one.
-        Set<String> unknown = new HashSet<>(overlay.peers());
-        unknown.remove(seen.nodeAddress());
-        seen.nodes().forEach(node -> unknown.remove(node.hostAddress()));
-        if (overlay.peers().isEmpty()
-                || (unmatched.size() <= unknown.size()
-                        && unmatched.stream().allMatch(node -> node.manager() == null))) {
+        // A worker may gossip from a different address than the leader lists. A manager has only one address.
+        Set<String> unknownPeers = new HashSet<>(overlay.peers());
+        unknownPeers.remove(snapshot.nodeAddress());
+        snapshot.nodes().forEach(node -> unknownPeers.remove(node.hostAddress()));
+        boolean explainedByOtherAddresses =
+                unmatched.size() <= unknownPeers.size() && unmatched.stream().allMatch(node -> node.manager() == null);
+        if (overlay.peers().isEmpty() || explainedByOtherAddresses) {
             return List.of();
         }
-        List<SwarmNode> missing =
-                unmatched.stream().filter(node -> living.contains(node.id())).toList();
+        List<SwarmNode> missing = unmatched.stream()
+                .filter(node -> reachableNodeIds.contains(node.id()))
+                .toList();
         if (missing.stream().anyMatch(node -> node.manager() != null)) {
             String text = "the overlay network is split: this node does not gossip with "
                     + missing.stream().map(SwarmNode::hostname).sorted().collect(Collectors.joining(", "))
                     + "; a restart of Docker on one manager joins the parts: systemctl restart docker";
-            return List.of(CheckResult.ofNode(Kind.OVERLAY, seen.nodeId(), false, text));
+            return List.of(CheckResult.ofNode(Kind.OVERLAY, snapshot.nodeId(), false, text));
         }
-        if (!unknown.isEmpty()) {
+        if (!unknownPeers.isEmpty()) {
             return List.of(CheckResult.notChecked(
                     Kind.OVERLAY, "which worker does not gossip with this node, because some use other addresses"));
         }
-        return missing.stream()
-                .map(node -> CheckResult.ofNode(
-                        Kind.OVERLAY,
-                        node.id(),
-                        false,
-                        "the worker " + node.hostname()
-                                + " does not gossip with this node, so their tasks don't find each other;"
-                                + " if that lasts two minutes, restart Docker on " + node.hostname()))
-                .toList();
+        return missing.stream().map(NetworkCheck::isolatedWorker).toList();
+    }
+
+    private static CheckResult isolatedWorker(SwarmNode node) {
+        String text = "the worker " + node.hostname()
+                + " does not gossip with this node, so their tasks don't find each other;"
+                + " if that lasts two minutes, restart Docker on " + node.hostname();
+        return CheckResult.ofNode(Kind.OVERLAY, node.id(), false, text);
     }
 }

@@ -12,13 +12,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One published TCP port on one node that should answer there.
+ * A connection test to perform: one published port of a service, on one node that should serve the port. A
+ * sensor makes the connection and converts its {@link Outcome} with {@link #result}.
  *
- * @param tasks how many tasks of the service run
+ * @param service the name of the service
+ * @param tasks the number of the service's running tasks on all nodes
  */
 public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNode node, int tasks) {
 
-    /** What a client meets there. */
+    /** What a client experiences when it connects to the port. */
     public enum Outcome {
         ACCEPTS("accepts connections"),
         SILENT("does not answer"),
@@ -32,17 +34,21 @@ public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNo
         }
     }
 
-    public static List<PortCheck> of(SwarmSnapshot seen, Workload all) {
-        var tasksOf = SwarmTask.byService(TaskCheck.running(seen, all));
+    /**
+     * Lists the tests for all running services: an ingress port on every ready node, and a host-mode port on the
+     * nodes that run a task.
+     */
+    public static List<PortCheck> of(SwarmSnapshot snapshot, Workload workload) {
+        var tasksOf = SwarmTask.byService(TaskCheck.running(snapshot, workload));
         List<PortCheck> checks = new ArrayList<>();
-        for (SwarmService service : all.services()) {
-            List<String> runsOn =
+        for (SwarmService service : workload.services()) {
+            List<String> taskNodeIds =
                     tasksOf.apply(service).stream().map(SwarmTask::nodeId).toList();
             for (SwarmService.PublishedPort port : service.ports()) {
-                for (SwarmNode node : seen.nodes()) {
-                    boolean serves = port.ingress() ? !runsOn.isEmpty() : runsOn.contains(node.id());
+                for (SwarmNode node : snapshot.nodes()) {
+                    boolean serves = port.ingress() ? !taskNodeIds.isEmpty() : taskNodeIds.contains(node.id());
                     if (serves && node.isReady() && !node.hostAddress().isEmpty()) {
-                        checks.add(new PortCheck(service.name(), port, node, runsOn.size()));
+                        checks.add(new PortCheck(service.name(), port, node, taskNodeIds.size()));
                     }
                 }
             }
@@ -50,7 +56,7 @@ public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNo
         return checks;
     }
 
-    /** {@return why it can't be tried; empty if it can} */
+    /** Returns a "not checked" result if the port cannot be tested, or empty if it can. */
     public Optional<CheckResult> obstacle() {
         if (!port.protocol().equals("tcp")) {
             return Optional.of(CheckResult.notChecked(
@@ -58,9 +64,11 @@ public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNo
                     "port " + port.port() + "/" + port.protocol() + " of " + service
                             + ", because only TCP ports can be tried"));
         }
-        return port.ingress() && node.hostAddress().contains(":")
-                ? Optional.of(CheckResult.notChecked(Kind.PORT, name() + ", because the ingress mesh has no IPv6"))
-                : Optional.empty();
+        boolean isIpv6 = node.hostAddress().contains(":");
+        if (port.ingress() && isIpv6) {
+            return Optional.of(CheckResult.notChecked(Kind.PORT, name() + ", because the ingress mesh has no IPv6"));
+        }
+        return Optional.empty();
     }
 
     public CheckResult result(Outcome outcome) {

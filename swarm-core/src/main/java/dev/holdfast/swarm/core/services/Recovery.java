@@ -21,31 +21,35 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The fixed sequence after this agent's force: pin, drain, snapshot, restart Docker, activate, restart what stayed stopped, unpin.
- * The phase follows from the journal and from Docker's state, so a new agent resumes it after a crash.
+ * Tracks the cleanup after this agent has run {@code docker swarm init --force-new-cluster} (a force): drain
+ * this node and the lost nodes, write a Raft snapshot, restart Docker, and activate this node again. The
+ * {@link Phase} is derived from the journal and from Docker's state, so the sequence resumes after a crash of
+ * the agent. The rules perform the steps.
  *
- * <p>The restart is always needed. A forced daemon no longer announces its load balancers, sometimes loses its overlay network, and would
- * force again by itself if its manager failed. The drain makes the restart cheap: no task starts only to be stopped again, and the
- * restarted leader replaces the lost tasks at once instead of waiting 30 s for their nodes.
+ * <p>The restart is always needed. A forced daemon no longer announces its load balancers, sometimes loses its
+ * overlay network, and would force again by itself if its manager failed. The drain makes the restart cheap: no
+ * task starts only to be stopped again, and the restarted leader replaces the lost tasks at once instead of
+ * waiting 30 s for their nodes.
  *
- * @param entry the force's journal entry
- * @param steps the calls since the force
+ * @param entry the journal entry of the force
+ * @param force the operation of that entry
+ * @param steps the journal entries since the force
  */
 public record Recovery(World world, History.Entry entry, Call.Force force, History steps) {
-    /** A step that is still open after this time is left to the operator. */
+    /** Time after which unfinished steps are left to the operator. */
     public static final Duration MAX_DURATION = Duration.ofHours(1);
-    /** A node that goes down within this time may do so because of the force. */
-    private static final Duration NODES_REGISTER_WITHIN = Duration.ofMinutes(5);
-    /** A restart command may return before the daemon has stopped. */
-    private static final Duration DAEMON_STOPS_WITHIN = Duration.ofSeconds(20);
-    /** Other rules stop waiting for a sequence that makes no progress for this long. */
-    private static final Duration STALLED_AFTER = Duration.ofSeconds(90);
+    /** A node that goes down within this time after the force counts as lost, and is drained too. */
+    private static final Duration NODE_LOSS_WINDOW = Duration.ofMinutes(5);
+    /** Time for the daemon to stop. A restart command may return before the daemon has stopped. */
+    private static final Duration DAEMON_STOP_TIMEOUT = Duration.ofSeconds(20);
+    /** Time without progress after which other rules stop waiting for the recovery. */
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(90);
 
-    private static final int MAX_TRIES = 3;
-    private static final Set<Action> STEPS =
+    private static final int MAX_ATTEMPTS = 3;
+    private static final Set<Action> STEP_ACTIONS =
             Set.of(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_ENGINE, Action.ACTIVATE);
 
-    /** The next step. Pins are no phase, because the gate makes them before any step that stops tasks. */
+    /** The next step of the recovery. */
     public enum Phase {
         DRAIN,
         SNAPSHOT,
@@ -56,7 +60,10 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
         DONE
     }
 
-    /** {@return the recovery from this node's last force; empty if that is old, had no effect, or the node has left since} */
+    /**
+     * Returns the recovery from this node's last force. Returns empty if the force is too old, if it had no effect,
+     * or if the node has left the Swarm since.
+     */
     public static Optional<Recovery> of(World world) {
         return world.history()
                 .last(Action.FORCE)
@@ -67,36 +74,42 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
                         && recovery.steps.last(Action.LEAVE).isEmpty());
     }
 
-    /** {@return whether a further step is about to stop or start this host's tasks} */
+    /** Returns whether a recovery is making progress, so that a further step may stop or start this host's tasks. */
     public static boolean isUnderWay(World world) {
         return of(world)
                 .filter(recovery ->
-                        recovery.lastProgress().isWithin(STALLED_AFTER, world.now()) && recovery.phase() != Phase.DONE)
+                        recovery.lastProgress().isWithin(STALL_TIMEOUT, world.now()) && recovery.phase() != Phase.DONE)
                 .isPresent();
     }
 
-    /** {@return whether Docker is away only for this host's own heal, and no other manager could serve meanwhile} */
+    /**
+     * Returns whether this host should keep its VIPs although Docker is unhealthy: the outage is caused by its own
+     * force or recovery, and no other agent has a leader.
+     */
     public static boolean keepsAddress(World world) {
         boolean forcing = world.history()
                 .running()
-                .filter(call -> call.action() == Action.FORCE)
+                .filter(running -> running.action() == Action.FORCE)
                 .isPresent();
         return !world.hasLeader()
                 && (forcing || isUnderWay(world))
                 && world.agents(Hosts.PRESENT).stream().noneMatch(AgentReport::seesLeader);
     }
 
-    /** A force can report an error although it has worked. */
+    /** Returns whether the force changed the node. Docker can report an error for a force that has worked. */
     private boolean hadEffect() {
         return entry.result() == Result.SUCCESS
                 || world.engine().leadsAlone()
                 || isStuck()
                 || steps.last(Action.DRAIN).isPresent()
-                || hasWorkedUnseen();
+                || succeededDuringCrash();
     }
 
-    /** The other managers may be back before an agent that crashed during its force. A force leaves this node the leader, and ends its tasks. */
-    private boolean hasWorkedUnseen() {
+    /**
+     * Detects a successful force whose result was lost in a crash of the agent. Other managers may have rejoined by
+     * now, so the signs are that this node is the leader and that its earlier tasks are gone.
+     */
+    private boolean succeededDuringCrash() {
         return entry.result() == Result.UNKNOWN
                 && world.engine()
                         .withLeader()
@@ -106,10 +119,10 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
                 && Collections.disjoint(force.tasks(), StoppedTasks.here(world));
     }
 
-    /** {@return whether the force has stopped the node without starting a new one} Only a restart ends that. */
+    /** Returns whether the force stopped the Swarm node without starting a new one, which only a restart repairs. */
     public boolean isStuck() {
-        SwarmSnapshot seen = world.engine().snapshot();
-        return seen != null && seen.isStuck();
+        SwarmSnapshot snapshot = world.engine().snapshot();
+        return snapshot != null && snapshot.isStuck();
     }
 
     public Phase phase() {
@@ -128,12 +141,12 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
         return isDrained() ? Phase.ACTIVATE : Phase.DONE;
     }
 
-    /** {@return whether Holdfast has drained this node} */
+    /** Returns whether Holdfast has drained this node. */
     public boolean isDrained() {
         return world.node(world.nodeId()).filter(SwarmNode::isDrainedByHoldfast).isPresent();
     }
 
-    /** {@return the nodes to drain now} This node comes first, or it would be given the tasks of the others. */
+    /** Returns the nodes to drain now. This node comes first, or Swarm would move the others' tasks to it. */
     public List<SwarmNode> nodesToDrain() {
         return world.nodes().stream()
                 .filter(node -> node.isActive() && !node.isDrainedByHoldfast())
@@ -151,10 +164,13 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
         if (force.lostNodes().contains(node.id())) {
             return !node.isReady();
         }
-        return node.state().equals("down") && entry.ended().isWithin(NODES_REGISTER_WITHIN, world.now());
+        return node.state().equals("down") && entry.ended().isWithin(NODE_LOSS_WINDOW, world.now());
     }
 
-    /** Each node is drained once, so that an operator who activates it has the last word. */
+    /**
+     * Returns whether this recovery has already drained or activated the node. Each node is drained only once, so
+     * that an operator can activate it again.
+     */
     private boolean wasDrained(SwarmNode node) {
         return steps.entries().stream()
                 .filter(step -> step.result() == Result.SUCCESS)
@@ -163,23 +179,29 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
                                 && drain.nodeIds().contains(node.id())));
     }
 
-    /** An interrupted snapshot is repeated even if no restart follows, because that restores the snapshot interval. */
+    /**
+     * Returns whether a snapshot is due. The step temporarily changes the Swarm's snapshot interval, so an
+     * interrupted attempt is repeated to restore the interval, even if no restart follows.
+     */
     private boolean needsSnapshot() {
-        List<History.Entry> tries = steps.of(Action.SNAPSHOT);
-        if (tries.isEmpty()) {
+        List<History.Entry> attempts = steps.of(Action.SNAPSHOT);
+        if (attempts.isEmpty()) {
             return world.engine().leadsAlone() && willRestart();
         }
         return world.hasLeader()
-                && tries.getLast().result() != Result.SUCCESS
-                && tries.stream().filter(one -> one.result() == Result.FAILURE).count() < MAX_TRIES;
+                && attempts.getLast().result() != Result.SUCCESS
+                && attempts.stream()
+                                .filter(attempt -> attempt.result() == Result.FAILURE)
+                                .count()
+                        < MAX_ATTEMPTS;
     }
 
     private boolean awaitsRestart() {
         return !force.daemonRunId().isEmpty()
-                && !runsAnotherDaemon()
+                && !hasDaemonRestarted()
                 && steps.last(Action.RESTART_ENGINE)
                         .filter(restart -> restart.result() != Result.FAILURE
-                                && restart.ended().isWithin(DAEMON_STOPS_WITHIN, world.now()))
+                                && restart.ended().isWithin(DAEMON_STOP_TIMEOUT, world.now()))
                         .isPresent();
     }
 
@@ -187,37 +209,41 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
         return needsRestart() && restartObstacle().isEmpty();
     }
 
-    /** {@return whether the forced daemon still runs} Without a run id, an interrupted restart counts as done. */
+    /**
+     * Returns whether the daemon process that was forced still runs. If the daemon has no run id to compare, an
+     * interrupted restart counts as done.
+     */
     public boolean needsRestart() {
-        return !runsAnotherDaemon()
+        return !hasDaemonRestarted()
                 && steps.of(Action.RESTART_ENGINE).stream()
                         .noneMatch(restart -> restart.result() == Result.SUCCESS
                                 || (restart.result() == Result.UNKNOWN
                                         && force.daemonRunId().isEmpty()));
     }
 
-    private boolean runsAnotherDaemon() {
+    private boolean hasDaemonRestarted() {
         return !force.daemonRunId().isEmpty()
                 && world.value(new Question.DaemonStatus())
                         .filter(daemon -> !daemon.runId().equals(force.daemonRunId()))
                         .isPresent();
     }
 
-    /** {@return why the restart is left to the operator; empty if it is not} */
+    /** Returns a refusal if the restart is impossible or has failed too often, and so is left to the operator. */
     public Optional<Plan> restartObstacle() {
         List<History.Entry> failed = steps.of(Action.RESTART_ENGINE).stream()
-                .filter(one -> one.result() == Result.FAILURE)
+                .filter(attempt -> attempt.result() == Result.FAILURE)
                 .toList();
-        return failed.size() < MAX_TRIES
-                ? DaemonRestart.obstacle(world)
-                : Optional.of(
-                        new Plan.Refuse(Reason.CANNOT_RESTART, failed.getLast().answer()));
+        if (failed.size() >= MAX_ATTEMPTS) {
+            return Optional.of(
+                    new Plan.Refuse(Reason.CANNOT_RESTART, failed.getLast().answer()));
+        }
+        return DaemonRestart.obstacle(world);
     }
 
-    /** {@return when the force or its latest step ended} */
+    /** Returns when the latest step ended, or when the force ended if there is no step yet. */
     public Moment lastProgress() {
         return steps.entries().reversed().stream()
-                .filter(step -> step.wasMade() && STEPS.contains(step.action()))
+                .filter(step -> step.wasMade() && STEP_ACTIONS.contains(step.action()))
                 .findFirst()
                 .orElse(entry)
                 .ended();

@@ -25,11 +25,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The health of the services, as seen from this host.
+ * The health of the Swarm's services as seen from this host, for the status, the metrics and the alerts. It
+ * combines the results of {@link TaskCheck}, {@link NetworkCheck} and {@link PortCheck} with the state of the
+ * nodes.
  *
- * @param services how many should have tasks
- * @param notChecked what had to be left out, and why
- * @param checkedAt the time of the last round of checks; null if there was none since the nodes changed
+ * @param services the number of services that should have tasks
+ * @param faults the checks that failed or whose result is not known yet
+ * @param notChecked a description of each check that was skipped, with the reason
+ * @param checkedAt when the ports and networks were last checked; empty if not since the nodes last changed
  */
 public record ServiceHealth(
         int services,
@@ -37,79 +40,93 @@ public record ServiceHealth(
         List<String> notChecked,
         @Nullable Instant checkedAt) {
 
-    /** An engine's own port is open within 12 s of its start, or stays closed. */
-    private static final Duration PORT_OPENS = Duration.ofSeconds(30);
+    /** Time after which a closed gossip port is a fault. Docker opens the port within 12 s of its start, or never. */
+    private static final Duration GOSSIP_PORT_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final Duration LISTED_WITHIN = Duration.ofMinutes(1);
+    /** Time after which Docker's failure to list the services is a fault. */
+    private static final Duration SERVICE_LIST_TIMEOUT = Duration.ofMinutes(1);
 
-    /** {@return empty without a leader} A worker knows no services, and tells only of a dead network. */
+    /**
+     * Returns the current health, or empty if it is unknown, for example without a leader. A worker cannot list
+     * services, so it has a result only if its own overlay network is dead.
+     */
     public static Optional<ServiceHealth> of(World world) {
-        SwarmSnapshot seen = world.engine().snapshot();
-        if (seen != null && seen.state() == SwarmState.WORKER) {
+        SwarmSnapshot snapshot = world.engine().snapshot();
+        if (snapshot != null && snapshot.state() == SwarmState.WORKER) {
             return world.answers()
                     .to(new Question.Listens())
-                    .filter(open -> !open.value() && open.heldFor(PORT_OPENS))
-                    .map(_ -> only(NetworkCheck.ownPort(seen, false)));
+                    .filter(open -> !open.value() && open.heldFor(GOSSIP_PORT_TIMEOUT))
+                    .map(_ -> withSingleFault(NetworkCheck.ownPort(snapshot, false)));
         }
-        if (seen == null || seen.state() != SwarmState.HAS_LEADER) {
+        if (snapshot == null || snapshot.state() != SwarmState.HAS_LEADER) {
             return Optional.empty();
         }
-        Workload all = world.value(new Question.Services()).orElse(null);
-        if (all == null) {
-            Calm calm = world.timers().calm();
+        Workload workload = world.value(new Question.Services()).orElse(null);
+        if (workload == null) {
+            Calm stableSince = world.timers().calm();
             String text = "the engine does not list the services or their tasks, so nothing is checked";
-            return Moment.later(calm.specs().seen(), calm.nodes().since()).isWithin(LISTED_WITHIN, world.now())
-                    ? Optional.empty()
-                    : Optional.of(only(CheckResult.ofNode(Kind.LIST, seen.nodeId(), false, text)));
+            Moment unlistedSince =
+                    Moment.later(stableSince.specs().seen(), stableSince.nodes().since());
+            if (unlistedSince.isWithin(SERVICE_LIST_TIMEOUT, world.now())) {
+                return Optional.empty();
+            }
+            return Optional.of(withSingleFault(CheckResult.ofNode(Kind.LIST, snapshot.nodeId(), false, text)));
         }
-        List<CheckResult> checks = checks(world, seen, all);
+        List<CheckResult> checks = collectResults(world, snapshot, workload);
+        int serviceCount = (int)
+                workload.services().stream().filter(SwarmService::wantsTasks).count();
+        List<CheckResult> faults =
+                checks.stream().filter(check -> !check.good()).toList();
+        List<String> notChecked = checks.stream()
+                .filter(check -> check.state() == State.NOT_CHECKED)
+                .map(CheckResult::text)
+                .distinct()
+                .toList();
         return Optional.of(new ServiceHealth(
-                (int) all.services().stream().filter(SwarmService::wantsTasks).count(),
-                checks.stream().filter(check -> !check.good()).toList(),
-                checks.stream()
-                        .filter(check -> check.state() == State.NOT_CHECKED)
-                        .map(CheckResult::text)
-                        .distinct()
-                        .toList(),
-                lastRound(world).orElse(null)));
+                serviceCount, faults, notChecked, lastRound(world).orElse(null)));
     }
 
-    private static ServiceHealth only(CheckResult fault) {
+    private static ServiceHealth withSingleFault(CheckResult fault) {
         return new ServiceHealth(0, List.of(fault), List.of(), null);
     }
 
-    /** {@return when the oldest answer of the last round was asked for} So it changes only when all are new. */
+    /**
+     * Returns when the ports and networks were last checked, or empty if a result is missing. This is the start of
+     * the oldest query, so the time advances only when all results are new.
+     */
     public static Optional<Instant> lastRound(World world) {
-        List<Instant> asked = new ArrayList<>();
-        for (Question<?> question : CheckSchedule.QUESTIONS) {
+        List<Instant> startTimes = new ArrayList<>();
+        for (Question<?> query : CheckSchedule.QUESTIONS) {
             world.answers()
-                    .to(question)
-                    .ifPresent(answer -> asked.add(answer.asked().wall()));
+                    .to(query)
+                    .ifPresent(result -> startTimes.add(result.asked().wall()));
         }
-        return asked.size() < CheckSchedule.QUESTIONS.size() ? Optional.empty() : Optional.of(Collections.min(asked));
+        return startTimes.size() < CheckSchedule.QUESTIONS.size()
+                ? Optional.empty()
+                : Optional.of(Collections.min(startTimes));
     }
 
-    /** {@return every check, also those that pass} */
-    private static List<CheckResult> checks(World world, SwarmSnapshot seen, Workload all) {
-        List<CheckResult> checks = new ArrayList<>(TaskCheck.of(world, seen, all));
-        seen.nodes().stream()
+    /** Returns the results of all checks, including those that pass. */
+    private static List<CheckResult> collectResults(World world, SwarmSnapshot snapshot, Workload workload) {
+        List<CheckResult> checks = new ArrayList<>(TaskCheck.of(world, snapshot, workload));
+        snapshot.nodes().stream()
                 .filter(node -> !node.isReady())
-                .map(node -> unready(node, node.id().equals(seen.nodeId())))
+                .map(node -> unreadyNodeResult(node, node.id().equals(snapshot.nodeId())))
                 .forEach(checks::add);
-        checks.addAll(NetworkCheck.of(world, seen));
-        Set<String> wanted = all.services().stream()
+        checks.addAll(NetworkCheck.of(world, snapshot));
+        Set<String> activeServices = workload.services().stream()
                 .filter(SwarmService::wantsTasks)
                 .map(SwarmService::name)
                 .collect(Collectors.toSet());
-        // The list of services is newer than the last round of checks.
+        // Ignore the failed ports of services that were removed or scaled to zero after the ports were checked.
         world.value(new Question.Clients()).orElse(List.of()).stream()
-                .filter(check -> check.kind() != Kind.PORT || check.good() || wanted.contains(check.service()))
+                .filter(check -> check.kind() != Kind.PORT || check.good() || activeServices.contains(check.service()))
                 .forEach(checks::add);
         if (lastRound(world).isEmpty() || world.value(new Question.Clients()).isEmpty()) {
             String text = "not checked yet: ports and networks, since the last change";
             checks.add(new CheckResult(Kind.PORT, "", "", State.NOT_CHECKED, text));
         }
-        if (!all.withEndedTasks()) {
+        if (!workload.withEndedTasks()) {
             checks.add(
                     CheckResult.notChecked(
                             Kind.TASKS,
@@ -127,28 +144,26 @@ public record ServiceHealth(
         return checks;
     }
 
-    private static CheckResult unready(SwarmNode node, boolean self) {
+    private static CheckResult unreadyNodeResult(SwarmNode node, boolean isThisNode) {
         String name = "node " + node.hostname();
-        return node.isUnknown()
-                ? new CheckResult(
-                        Kind.NODE,
-                        "",
-                        node.id(),
-                        State.NOT_KNOWN_YET,
-                        name + ", not known yet: the leader has not heard it")
-                : CheckResult.ofNode(
-                        Kind.NODE,
-                        node.id(),
-                        false,
-                        self ? "the leader does not hear " + name : name + " is " + node.state());
+        if (node.isUnknown()) {
+            return new CheckResult(
+                    Kind.NODE,
+                    "",
+                    node.id(),
+                    State.NOT_KNOWN_YET,
+                    name + ", not known yet: the leader has not heard it");
+        }
+        String text = isThisNode ? "the leader does not hear " + name : name + " is " + node.state();
+        return CheckResult.ofNode(Kind.NODE, node.id(), false, text);
     }
 
-    /** {@return whether anything was checked} */
+    /** Returns false if Docker failed to list the services, so that nothing was checked. */
     public boolean isKnown() {
         return faults.stream().noneMatch(fault -> fault.kind() == Kind.LIST);
     }
 
-    /** {@return the services with fewer running tasks than wanted, by name, with both numbers} */
+    /** Describes each service that lacks running tasks, for example {@code web 1/2}. */
     public List<String> missing() {
         return faults.stream()
                 .filter(CheckResult::countsTasks)
@@ -156,23 +171,26 @@ public record ServiceHealth(
                 .toList();
     }
 
-    /** {@return whether this node's part of the overlay networks is alive} */
+    /** Returns whether this node's part of the overlay networks is alive. */
     public boolean networkUp() {
         return faults.stream().noneMatch(fault -> fault.kind() == Kind.NETWORK);
     }
 
-    /** {@return the number of faults on the way to the tasks} */
+    /** Counts the faults that keep clients from reaching running tasks, such as dead ports or networks. */
     public long unreached() {
         return faults.stream().filter(CheckResult::concernsReach).count();
     }
 
-    /** {@return a summary for people} */
+    /** Returns a one-line summary for the operator. */
     public String text() {
-        String whole = services == 0 ? "there are none" : "all run as wanted: " + services;
-        String found = faults.isEmpty()
-                ? whole
-                : Excerpt.join(
-                        "; ", faults.stream().map(CheckResult::text).distinct().toList());
-        return notChecked.isEmpty() ? found : found + "; " + Excerpt.join("; ", notChecked);
+        return notChecked.isEmpty() ? describeFaults() : describeFaults() + "; " + Excerpt.join("; ", notChecked);
+    }
+
+    private String describeFaults() {
+        if (faults.isEmpty()) {
+            return services == 0 ? "there are none" : "all run as wanted: " + services;
+        }
+        return Excerpt.join(
+                "; ", faults.stream().map(CheckResult::text).distinct().toList());
     }
 }

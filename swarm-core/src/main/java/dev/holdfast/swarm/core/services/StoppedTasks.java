@@ -14,84 +14,100 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
- * The tasks that this agent's calls have stopped. Swarm does not replace one that exits with 0 under the restart policy
- * {@code on-failure}, or one that has used up {@code max_attempts}. It would look as if it were done.
+ * Finds the tasks that this agent's own actions (forcing a new cluster, draining a node, restarting Docker) have
+ * stopped and that Swarm has not replaced. Swarm does not replace a task that exits with 0 under the restart
+ * policy {@code on-failure}, or that has used up {@code max_attempts}. Only the agent's journal distinguishes
+ * such a task from one that has finished its work.
  */
 public final class StoppedTasks {
 
-    /** A task that ends later has ended by itself. Covers a slow force. */
+    /** How long after the start of an action the end of a task is attributed to that action. */
     public static final Duration ENDS_WITHIN = Duration.ofMinutes(3);
 
     private static final Duration RETENTION = Duration.ofDays(30);
 
     private StoppedTasks() {}
 
-    /** {@return the ids of the tasks on this host, for a call that stops them} */
+    /** Returns the ids of the tasks on this host. An action that stops them records the ids in the journal. */
     public static Set<String> here(World world) {
         return world.containers().stream().map(TaskContainer::taskId).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** {@return the tasks that were stopped and not replaced, each with the call that did it} */
+    /** Returns the tasks that were stopped and not replaced, each with the journal entry of the responsible action. */
     public static Map<SwarmTask, History.Entry> left(World world, List<SwarmTask> tasks) {
-        Map<String, History.Entry> calls = new HashMap<>();
+        Map<String, History.Entry> entriesByTaskId = new HashMap<>();
         for (History.Entry entry : world.history().entries()) {
             if (entry.wasMade() && entry.ended().isWithin(RETENTION, world.now())) {
-                entry.call().tasks().forEach(id -> calls.put(id, entry));
+                entry.call().tasks().forEach(id -> entriesByTaskId.put(id, entry));
             }
         }
-        if (calls.isEmpty()) {
+        if (entriesByTaskId.isEmpty()) {
             return Map.of();
         }
-        Set<String> services = tasks.stream()
-                .filter(task -> calls.containsKey(task.id()))
+        Set<String> affectedServiceIds = tasks.stream()
+                .filter(task -> entriesByTaskId.containsKey(task.id()))
                 .map(SwarmTask::serviceId)
                 .collect(Collectors.toSet());
-        List<SwarmTask> concerned = tasks.stream()
-                .filter(task -> services.contains(task.serviceId()))
+        List<SwarmTask> affectedTasks = tasks.stream()
+                .filter(task -> affectedServiceIds.contains(task.serviceId()))
                 .toList();
-        var slotOf = SwarmTask.bySlot(concerned);
-        Map<SwarmTask, History.Entry> left = new HashMap<>();
-        for (SwarmTask task : concerned) {
-            if (task.desired().equals("shutdown")
-                    && (List.of("complete", "failed").contains(task.state()) || wasDrained(task))
-                    && isLast(task, slotOf.apply(task))) {
-                // The drain and the restart also end the task that was made to replace a stopped one.
-                (task.hasLostContainer() || wasDrained(task) ? slotOf.apply(task).stream() : Stream.of(task))
-                        .map(stopped -> calls.get(stopped.id()))
+        var slotOf = SwarmTask.bySlot(affectedTasks);
+        Map<SwarmTask, History.Entry> unreplaced = new HashMap<>();
+        for (SwarmTask task : affectedTasks) {
+            List<SwarmTask> slot = slotOf.apply(task);
+            if (hasEnded(task) && isLastInSlot(task, slot)) {
+                // A drain or a restart also ends the replacement of a stopped task, whose id is not in the journal.
+                boolean mayBeReplacement = task.hasLostContainer() || wasDrained(task);
+                List<SwarmTask> candidates = mayBeReplacement ? slot : List.of(task);
+                candidates.stream()
+                        .map(stopped -> entriesByTaskId.get(stopped.id()))
                         .filter(Objects::nonNull)
                         .max(Comparator.comparing(History.Entry::begun))
-                        .filter(call -> task.at().isBefore(call.begun().wall().plus(ENDS_WITHIN)))
-                        .ifPresent(call -> left.put(task, call));
+                        .filter(entry -> task.at().isBefore(entry.begun().wall().plus(ENDS_WITHIN)))
+                        .ifPresent(entry -> unreplaced.put(task, entry));
             }
         }
-        return Map.copyOf(left);
+        return Map.copyOf(unreplaced);
     }
 
-    /** {@return whether a service may be started again} That replaces all its tasks, at its own pace, so none may have completed by itself. */
-    public static boolean mayStart(SwarmService service, List<SwarmTask> own, Set<SwarmTask> left) {
-        var slotOf = SwarmTask.bySlot(own);
+    /**
+     * Returns whether a service may be restarted. A restart replaces all of its tasks, so it is not allowed if one
+     * of them has finished its work and would run a second time.
+     */
+    public static boolean mayStart(SwarmService service, List<SwarmTask> serviceTasks, Set<SwarmTask> unreplaced) {
+        var slotOf = SwarmTask.bySlot(serviceTasks);
         return service.wantsTasks()
                 && !service.oneShot()
-                && own.stream()
-                        .filter(task -> !left.contains(task))
-                        .noneMatch(task -> task.state().equals("complete") && isLast(task, slotOf.apply(task)));
+                && serviceTasks.stream()
+                        .filter(task -> !unreplaced.contains(task))
+                        .noneMatch(task -> task.state().equals("complete") && isLastInSlot(task, slotOf.apply(task)));
     }
 
-    /** A drain uses one of {@code max_attempts}. A global service gets its task back with the node. */
+    private static boolean hasEnded(SwarmTask task) {
+        return task.desired().equals("shutdown")
+                && (List.of("complete", "failed").contains(task.state()) || wasDrained(task));
+    }
+
+    /**
+     * Returns whether Swarm shut down a replicated task, as in a drain, which uses up one of {@code max_attempts}.
+     * Tasks of global services (slot 0) do not count, because they return with their node.
+     */
     private static boolean wasDrained(SwarmTask task) {
         return task.state().equals("shutdown") && task.slot() > 0;
     }
 
-    private static boolean isLast(SwarmTask task, List<SwarmTask> slot) {
+    private static boolean isLastInSlot(SwarmTask task, List<SwarmTask> slot) {
         return slot.stream()
                 .filter(other -> !isDelayed(other))
                 .noneMatch(other -> other.isWanted() || other.at().isAfter(task.at()));
     }
 
-    /** It waits for a long restart delay, which is meant for a task that ends by itself. */
+    /**
+     * Returns whether the task waits for a long restart delay. Such a task does not count as a replacement, because
+     * the delay is meant for tasks that end by themselves.
+     */
     private static boolean isDelayed(SwarmTask task) {
         return task.state().equals("waiting");
     }

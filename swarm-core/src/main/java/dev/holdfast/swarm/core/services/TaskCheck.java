@@ -21,138 +21,227 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Whether each service has its tasks.
+ * Checks for {@link ServiceHealth} whether each service runs its desired number of tasks, and explains a
+ * shortfall. Unlike the replica count of {@code docker service ls}, the check accepts completed and periodic
+ * tasks, and detects crash loops.
  *
- * @param unready the nodes that are not ready, by id; what they reported last does not count
- * @param stopped {@link StoppedTasks#left}
+ * @param unready the nodes that are not ready, by id; the state of their tasks is stale
+ * @param stopped the tasks that Holdfast stopped and Swarm has not replaced; see {@link StoppedTasks}
  */
 public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, Instant now) {
 
-    private static final Duration START_TIME = Duration.ofSeconds(30);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);
 
     /** This many recent failures in one slot mean that a service keeps failing. */
     private static final int REPEATED_FAILURES = 2;
 
-    /** {@return one check for each service that wants tasks, and for each job that fails} */
-    public static List<CheckResult> of(World world, SwarmSnapshot seen, Workload all) {
+    /** Older errors are shown with their age in hours. */
+    private static final int MAX_AGE_IN_MINUTES = 120;
+
+    /** Returns one result for each service that should have tasks, and for each job that fails. */
+    public static List<CheckResult> of(World world, SwarmSnapshot snapshot, Workload workload) {
         TaskCheck check = new TaskCheck(
-                seen.nodes().stream()
+                snapshot.nodes().stream()
                         .filter(node -> !node.isReady())
                         .collect(Collectors.toMap(SwarmNode::id, node -> node)),
-                StoppedTasks.left(world, all.tasks()).keySet(),
+                StoppedTasks.left(world, workload.tasks()).keySet(),
                 world.now().wall());
-        var tasksOf = SwarmTask.byService(all.tasks());
-        return all.services().stream()
+        var tasksOf = SwarmTask.byService(workload.tasks());
+        return workload.services().stream()
                 // Without the ended tasks, a service that has completed would look like one that lacks its task.
                 .filter(service ->
-                        all.withEndedTasks() || !tasksOf.apply(service).isEmpty())
+                        workload.withEndedTasks() || !tasksOf.apply(service).isEmpty())
                 .flatMap(service -> check.check(service, tasksOf.apply(service)).stream())
                 .toList();
     }
 
-    /** {@return the tasks that run on ready nodes} */
-    public static List<SwarmTask> running(SwarmSnapshot seen, Workload all) {
-        Set<String> ready = seen.readyNodes();
-        return all.tasks().stream()
+    /** Returns the tasks that run on ready nodes. */
+    public static List<SwarmTask> running(SwarmSnapshot snapshot, Workload workload) {
+        Set<String> ready = snapshot.readyNodes();
+        return workload.tasks().stream()
                 .filter(task -> task.isRunning() && ready.contains(task.nodeId()))
                 .toList();
     }
 
-    /** A service whose newest tasks have completed passes, unless it publishes a port. One whose tasks keep failing does not, even if they run right now. */
-    Optional<CheckResult> check(SwarmService service, List<SwarmTask> own) {
-        var slotOf = SwarmTask.bySlot(own);
-        String name = service.name();
-        boolean global = service.replicas() == SwarmService.GLOBAL;
-        long running = own.stream()
-                .filter(task -> task.isRunning() && !unready.containsKey(task.nodeId()))
-                .count();
-        long scheduled = own.stream().filter(SwarmTask::isWanted).count();
-        long betweenRuns = own.stream()
-                .filter(task -> isBetweenRuns(task, slotOf.apply(task)))
-                .count();
-        long wanted = global ? wantedByGlobal(own, scheduled) : Math.max(0, service.replicas());
-        long lacking = wanted - running - betweenRuns;
-        Collection<SwarmTask> newest = own.stream()
-                .collect(Collectors.toMap(
-                        SwarmTask::slotKey, task -> task, BinaryOperator.maxBy(Comparator.comparing(SwarmTask::at))))
-                .values();
-        boolean failed = service.replicas() < 0
-                && scheduled == 0
-                && newest.stream()
-                        .max(Comparator.comparing(SwarmTask::at))
-                        .filter(task -> task.hasFailedSince(Instant.EPOCH) || stopped.contains(task))
-                        .isPresent();
-        boolean done = scheduled == 0 && !own.isEmpty() && newest.stream().allMatch(this::hasCompleted);
-        boolean failing = scheduled > 0 && keepsFailing(own, running < wanted);
-        boolean unplaced = global && own.isEmpty();
-        boolean portDead =
-                (done || unplaced) && service.wantsTasks() && !service.ports().isEmpty();
-        boolean good = !failed && !portDead && (done || (lacking <= 0 && !failing));
+    /**
+     * The state of one service's tasks.
+     *
+     * @param betweenRuns the tasks that wait for their restart delay after a successful run
+     * @param failed whether a job or a global service has no scheduled task, and its last task failed or was stopped
+     * @param done whether the newest task of every slot has completed
+     * @param crashLooping whether tasks keep failing, even if they run right now
+     * @param unplaced whether a global service fits on no node
+     * @param portDead whether the service publishes a port although it is done or unplaced
+     * @param givenUp whether Swarm has stopped replacing tasks, for example after {@code max_attempts}
+     */
+    private record TaskSummary(
+            long running,
+            long desired,
+            long betweenRuns,
+            boolean failed,
+            boolean done,
+            boolean crashLooping,
+            boolean unplaced,
+            boolean portDead,
+            boolean givenUp) {
+        long missing() {
+            return desired - running - betweenRuns;
+        }
 
-        List<SwarmNode> unheard = own.stream()
-                .flatMap(task -> lostNode(task).stream())
-                .filter(SwarmNode::isUnknown)
-                .toList();
-        if (!good && !failing && !unheard.isEmpty() && unheard.size() >= lacking) {
-            SwarmNode node = unheard.getFirst();
-            return Optional.of(new CheckResult(
-                    Kind.TASKS, name, node.id(), State.NOT_KNOWN_YET, name + ", not known yet: " + absence(node)));
+        boolean isHealthy() {
+            if (failed || portDead) {
+                return false;
+            }
+            return done || (missing() <= 0 && !crashLooping);
         }
-        String text = name
-                + (wanted > 0 ? " " + running + "/" + wanted : "")
-                + (failed ? ", failed" : done ? ", done" : betweenRuns > 0 ? ", waits for its next run" : "")
-                + (unplaced ? ", no node takes a task" : "")
-                + (portDead ? ", so its port is dead" : "")
-                + (failing ? ", fails again and again" : "");
-        if (good) {
-            return service.wantsTasks()
-                    ? Optional.of(CheckResult.ofService(Kind.TASKS, name, true, text))
-                    : Optional.empty();
+
+        String describe(String serviceName) {
+            StringBuilder text = new StringBuilder(serviceName);
+            if (desired > 0) {
+                text.append(' ').append(running).append('/').append(desired);
+            }
+            if (failed) {
+                text.append(", failed");
+            } else if (done) {
+                text.append(", done");
+            } else if (betweenRuns > 0) {
+                text.append(", waits for its next run");
+            }
+            if (unplaced) {
+                text.append(", no node takes a task");
+            }
+            if (portDead) {
+                text.append(", so its port is dead");
+            }
+            if (crashLooping) {
+                text.append(", fails again and again");
+            }
+            return text.toString();
         }
-        if (!failing
-                && !failed
-                && lacking > 0
-                && own.stream().filter(this::isStarting).count() >= lacking
-                && lastError(own, false).isEmpty()) {
-            return Optional.of(new CheckResult(Kind.TASKS, name, "", State.NOT_KNOWN_YET, text + ", starting"));
-        }
-        String start = "docker service update --force " + name + " does";
-        // For example after max_attempts, of which a force uses one.
-        boolean givenUp = service.replicas() > scheduled && newest.size() > scheduled && !done && !service.changing();
-        String why = own.stream().anyMatch(stopped::contains)
-                ? " (healing stopped it, and Swarm does not restart it; " + start + ")"
-                : lastError(own, failing) + (givenUp ? "; Swarm starts no new task, but " + start : "");
-        return Optional.of(
-                CheckResult.ofService(portDead ? Kind.PORT_WITHOUT_TASK : Kind.TASKS, name, false, text + why));
     }
 
-    /** An ordinary deploy is no fault. */
+    /** Checks one service. Returns empty for a healthy service that need not have tasks, such as a job. */
+    Optional<CheckResult> check(SwarmService service, List<SwarmTask> tasks) {
+        String name = service.name();
+        TaskSummary summary = summarize(service, tasks);
+        if (!summary.isHealthy()) {
+            return findUndecidedResult(name, summary, tasks).or(() -> Optional.of(failedResult(name, summary, tasks)));
+        }
+        if (!service.wantsTasks()) {
+            return Optional.empty();
+        }
+        return Optional.of(CheckResult.ofService(Kind.TASKS, name, true, summary.describe(name)));
+    }
+
+    private TaskSummary summarize(SwarmService service, List<SwarmTask> tasks) {
+        var slotOf = SwarmTask.bySlot(tasks);
+        boolean global = service.replicas() == SwarmService.GLOBAL;
+        boolean globalOrJob = service.replicas() < 0;
+        long running = tasks.stream()
+                .filter(task -> task.isRunning() && !unready.containsKey(task.nodeId()))
+                .count();
+        long scheduled = tasks.stream().filter(SwarmTask::isWanted).count();
+        long betweenRuns = tasks.stream()
+                .filter(task -> isBetweenRuns(task, slotOf.apply(task)))
+                .count();
+        long desired = global ? countDesiredGlobalTasks(tasks, scheduled) : Math.max(0, service.replicas());
+
+        Collection<SwarmTask> newest = newestPerSlot(tasks);
+        boolean failed = globalOrJob && scheduled == 0 && hasLastTaskFailed(newest);
+        boolean done = scheduled == 0 && !tasks.isEmpty() && newest.stream().allMatch(this::hasCompleted);
+        boolean crashLooping = scheduled > 0 && keepsFailing(tasks, running < desired);
+        boolean unplaced = global && tasks.isEmpty();
+        boolean portDead =
+                (done || unplaced) && service.wantsTasks() && !service.ports().isEmpty();
+        boolean hasAbandonedSlot = service.replicas() > scheduled && newest.size() > scheduled;
+        boolean givenUp = hasAbandonedSlot && !done && !service.changing();
+        return new TaskSummary(running, desired, betweenRuns, failed, done, crashLooping, unplaced, portDead, givenUp);
+    }
+
+    private static Collection<SwarmTask> newestPerSlot(List<SwarmTask> tasks) {
+        BinaryOperator<SwarmTask> newer = BinaryOperator.maxBy(Comparator.comparing(SwarmTask::at));
+        return tasks.stream()
+                .collect(Collectors.toMap(SwarmTask::slotKey, task -> task, newer))
+                .values();
+    }
+
+    private boolean hasLastTaskFailed(Collection<SwarmTask> tasks) {
+        return tasks.stream()
+                .max(Comparator.comparing(SwarmTask::at))
+                .filter(task -> task.hasFailedSince(Instant.EPOCH) || stopped.contains(task))
+                .isPresent();
+    }
+
+    /**
+     * Returns a "not known yet" result if the missing tasks are on nodes that have not yet contacted a new leader, or
+     * if they are just starting, as in an ordinary deploy.
+     */
+    private Optional<CheckResult> findUndecidedResult(String name, TaskSummary summary, List<SwarmTask> tasks) {
+        if (summary.crashLooping()) {
+            return Optional.empty();
+        }
+        List<SwarmNode> unknownNodes = tasks.stream()
+                .flatMap(task -> findLostNode(task).stream())
+                .filter(SwarmNode::isUnknown)
+                .toList();
+        if (!unknownNodes.isEmpty() && unknownNodes.size() >= summary.missing()) {
+            SwarmNode node = unknownNodes.getFirst();
+            String text = name + ", not known yet: " + describeLostNode(node);
+            return Optional.of(new CheckResult(Kind.TASKS, name, node.id(), State.NOT_KNOWN_YET, text));
+        }
+        long starting = tasks.stream().filter(this::isStarting).count();
+        boolean allMissingAreStarting = summary.missing() > 0 && starting >= summary.missing();
+        if (allMissingAreStarting
+                && !summary.failed()
+                && describeLastError(tasks, summary).isEmpty()) {
+            String text = summary.describe(name) + ", starting";
+            return Optional.of(new CheckResult(Kind.TASKS, name, "", State.NOT_KNOWN_YET, text));
+        }
+        return Optional.empty();
+    }
+
+    private CheckResult failedResult(String name, TaskSummary summary, List<SwarmTask> tasks) {
+        String advice = "docker service update --force " + name + " does";
+        String text = summary.describe(name);
+        if (tasks.stream().anyMatch(stopped::contains)) {
+            text += " (healing stopped it, and Swarm does not restart it; " + advice + ")";
+        } else {
+            text += describeLastError(tasks, summary).orElse("");
+            if (summary.givenUp()) {
+                text += "; Swarm starts no new task, but " + advice;
+            }
+        }
+        return CheckResult.ofService(summary.portDead() ? Kind.PORT_WITHOUT_TASK : Kind.TASKS, name, false, text);
+    }
+
     private boolean isStarting(SwarmTask task) {
         return task.isWanted()
                 && !task.isRunning()
                 && !task.state().equals("waiting")
-                && Duration.between(task.at(), now).abs().compareTo(START_TIME) < 0;
+                && Duration.between(task.at(), now).abs().compareTo(START_TIMEOUT) < 0;
     }
 
     private boolean hasCompleted(SwarmTask task) {
         return task.state().equals("complete") && !stopped.contains(task);
     }
 
-    private Optional<SwarmNode> lostNode(SwarmTask task) {
+    /** Returns the task's node if the task is listed as running although the node is not ready. */
+    private Optional<SwarmNode> findLostNode(SwarmTask task) {
         return task.isRunning() ? Optional.ofNullable(unready.get(task.nodeId())) : Optional.empty();
     }
 
-    private static String absence(SwarmNode node) {
+    private static String describeLostNode(SwarmNode node) {
         return node.isUnknown()
                 ? "the leader has not heard " + node.hostname()
                 : node.hostname() + " is " + node.state();
     }
 
-    private boolean keepsFailing(List<SwarmTask> own, boolean lacksTasks) {
-        return own.stream()
+    private boolean keepsFailing(List<SwarmTask> tasks, boolean lacksTasks) {
+        return tasks.stream()
                 .filter(task -> task.hasFailedSince(now.minus(FAILURE_WINDOW)))
-                // A host that boots rejects a task or misses its container. That is no crash of the service.
+                // A booting host rejects tasks or has lost their containers. Such failures are not crashes of the
+                // service, and count only while tasks are missing.
                 .filter(task -> lacksTasks || !(task.state().equals("rejected") || task.hasLostContainer()))
                 .collect(Collectors.groupingBy(SwarmTask::slotKey, Collectors.counting()))
                 .values()
@@ -160,17 +249,24 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
                 .anyMatch(failures -> failures >= REPEATED_FAILURES);
     }
 
-    private String lastError(List<SwarmTask> own, boolean failing) {
-        var slotOf = SwarmTask.bySlot(own);
-        return own.stream()
-                .filter(task -> task.isRunning()
-                        ? lostNode(task).isPresent()
-                        : !task.message().isEmpty())
-                .filter(task -> failing || !hasRunSince(task, slotOf.apply(task)))
+    /** Describes the newest error. Outside a crash loop, an error is obsolete once a later task in its slot has run. */
+    private Optional<String> describeLastError(List<SwarmTask> tasks, TaskSummary summary) {
+        var slotOf = SwarmTask.bySlot(tasks);
+        return tasks.stream()
+                .filter(this::hasError)
+                .filter(task -> summary.crashLooping() || !hasRunSince(task, slotOf.apply(task)))
                 .max(Comparator.comparing(SwarmTask::at))
-                .map(task -> lostNode(task).map(node -> ": " + absence(node)).orElse(age(task) + ": " + task.message()))
-                .map(error -> " (last error" + error + ")")
-                .orElse("");
+                .map(task -> findLostNode(task)
+                        .map(node -> ": " + describeLostNode(node))
+                        .orElse(describeAge(task) + ": " + task.message()))
+                .map(error -> " (last error" + error + ")");
+    }
+
+    private boolean hasError(SwarmTask task) {
+        if (task.isRunning()) {
+            return findLostNode(task).isPresent();
+        }
+        return !task.message().isEmpty();
     }
 
     private static boolean hasRunSince(SwarmTask failed, List<SwarmTask> slot) {
@@ -179,10 +275,13 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
                         && Set.of("running", "shutdown", "orphaned").contains(later.state()));
     }
 
-    /** Also counts the tasks that Swarm has given up: those that healing stopped, and the last ones if their hosts are lost. */
-    private long wantedByGlobal(List<SwarmTask> own, long scheduled) {
+    /**
+     * Returns how many tasks a global service should have. Besides the scheduled tasks, this counts those that Swarm
+     * has given up: tasks that Holdfast stopped and, if none is scheduled, tasks on lost hosts.
+     */
+    private long countDesiredGlobalTasks(List<SwarmTask> tasks, long scheduled) {
         return scheduled
-                + own.stream()
+                + tasks.stream()
                         .filter(task -> stopped.contains(task)
                                 || (scheduled == 0
                                         && Set.of("running", "orphaned").contains(task.state())))
@@ -200,8 +299,14 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
                         .isPresent();
     }
 
-    private String age(SwarmTask task) {
-        long minutes = Duration.between(task.at(), now).toMinutes();
-        return minutes < 1 ? "" : minutes < 120 ? ", " + minutes + " min ago" : ", " + minutes / 60 + " h ago";
+    private String describeAge(SwarmTask task) {
+        Duration age = Duration.between(task.at(), now);
+        if (age.toMinutes() < 1) {
+            return "";
+        }
+        if (age.toMinutes() < MAX_AGE_IN_MINUTES) {
+            return ", " + age.toMinutes() + " min ago";
+        }
+        return ", " + age.toHours() + " h ago";
     }
 }

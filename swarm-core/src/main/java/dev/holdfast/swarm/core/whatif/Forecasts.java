@@ -15,55 +15,67 @@ import dev.holdfast.swarm.core.world.Rehearsal;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 
-/** Plays the loss of the quorum through on one host, until its plan is no longer to wait. */
+/**
+ * Predicts for {@code holdfast whatif} whether and when this host would run
+ * {@code docker swarm init --force-new-cluster} after a given loss of hosts. It evaluates the real rule and the
+ * real {@link Gate} on a {@link Rehearsal}, and advances the simulated time until the plan is no longer to wait.
+ */
 public final class Forecasts {
-    /** Shorter than a gap that would restart the hold. */
-    private static final Duration STEP = Duration.ofSeconds(14);
+    /**
+     * Simulated time between polls. A longer gap would make the last poll stale and restart the hold time, for which
+     * the quorum must be lost without interruption.
+     */
+    private static final Duration TIME_STEP = Duration.ofSeconds(14);
 
     private static final int MAX_STEPS = 1000;
 
     private Forecasts() {}
 
-    public static Forecast of(World real, PeerRequest.WhatIf question, Gate gate) {
-        Rehearsal play = real.without(question.loss()).after(new Observation.Mastership(question.master()));
-        Reason delay = null;
+    /** Returns what this host would do after the loss that the request describes. Has no side effects. */
+    public static Forecast of(World realWorld, PeerRequest.WhatIf request, Gate gate) {
+        Rehearsal dryRun = realWorld.without(request.loss()).after(new Observation.Mastership(request.master()));
+        Reason delayReason = null;
         for (int step = 0; ; step++) {
-            play = sense(play, question);
-            World world = play.world();
+            dryRun = simulatePolls(dryRun, request);
+            World world = dryRun.world();
             Plan plan = gate.decide(Rules.FORCE, world);
-            String asks = Healers.toAsk(world).map(AgentReport::agent).orElse(null);
+            String delegate = Healers.toAsk(world).map(AgentReport::agent).orElse(null);
             if (!(plan instanceof Plan.Wait wait)
-                    || asks != null
+                    || delegate != null
                     || step == MAX_STEPS
                     || !world.now().isBefore(wait.until())) {
                 return new Forecast(
-                        kind(plan),
+                        verdictOf(plan),
                         plan.reason(),
                         plan.explanation(),
-                        world.now().since(real.now()).toSeconds(),
-                        delay,
-                        asks);
+                        world.now().since(realWorld.now()).toSeconds(),
+                        delayReason,
+                        delegate);
             }
-            delay = wait.reason() == Reason.HOLD ? delay : wait.reason();
-            // Of a long wait only the last hold must be watched.
+            if (wait.reason() != Reason.HOLD) {
+                delayReason = wait.reason();
+            }
+            // Skip most of a long wait. Only the hold time at its end needs uninterrupted polls.
             Moment next = Moment.later(
-                    world.now().plus(STEP),
-                    wait.until().minus(real.settings().heal().hold()));
-            play = play.at(Moment.earlier(next, wait.until()));
+                    world.now().plus(TIME_STEP),
+                    wait.until().minus(realWorld.settings().heal().hold()));
+            dryRun = dryRun.at(Moment.earlier(next, wait.until()));
         }
     }
 
-    private static Rehearsal sense(Rehearsal before, PeerRequest.WhatIf question) {
-        Rehearsal play = question.askedBy() == null
-                ? before
-                : before.after(new Observation.Requested(question.askedBy(), new PeerRequest.Heal()));
-        for (Need need : Rules.FORCE.needs(play.world())) {
-            play = play.ask(need.question());
+    /** Simulates one poll of all queries of the rule, and the heal request of a delegating MASTER if there is one. */
+    private static Rehearsal simulatePolls(Rehearsal before, PeerRequest.WhatIf request) {
+        Rehearsal dryRun = before;
+        if (request.askedBy() != null) {
+            dryRun = dryRun.after(new Observation.Requested(request.askedBy(), new PeerRequest.Heal()));
         }
-        return play;
+        for (Need poll : Rules.FORCE.needs(dryRun.world())) {
+            dryRun = dryRun.ask(poll.question());
+        }
+        return dryRun;
     }
 
-    private static Forecast.Verdict kind(Plan plan) {
+    private static Forecast.Verdict verdictOf(Plan plan) {
         return switch (plan) {
             case Plan.Act _ -> Forecast.Verdict.FORCE;
             case Plan.Would _ -> Forecast.Verdict.WOULD_FORCE;

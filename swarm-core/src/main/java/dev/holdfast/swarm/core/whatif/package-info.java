@@ -1,4 +1,7 @@
-/** What healing would do after a loss: the real rule and the real gate, on a world without it. */
+/**
+ * Predicts for {@code holdfast whatif} how this agent would react to the loss of hosts or networks, by running
+ * the real healing decisions on a simulated state.
+ */
 @NullMarked
 package dev.holdfast.swarm.core.whatif;
 

@@ -587,7 +587,7 @@ class ConditionsTest {
                     new Question.Probe(manager.endpoint()),
                     new Sightings.Probe(living.contains(manager) ? Reach.ANSWERS : Reach.SILENT, List.of(), null));
         }
-        Plan objection = new NoQuorumAlive().objection(scene.world());
+        Plan objection = new NoQuorumAlive().objection(scene.world()).orElse(null);
         return objection == null ? null : objection.reason();
     }
 

@@ -11,39 +11,83 @@ import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.world.LocalFacts;
-import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is named, and which steps are told for this very host. */
+/**
+ * Tests which problem {@link Diagnosis} recognizes from Docker's state and error message, and which repair
+ * commands it recommends. Unless a test states otherwise, this node is m1 of three managers.
+ */
 class DiagnosisTest {
 
-    // As Docker 20.10.24 says it.
-    private static final String EXPIRED =
+    // These messages contain the original errors of Docker 20.10.24.
+    private static final String EXPIRED_CERTIFICATE =
             "the engine says 'error' but has no node id: error while loading TLS certificate in"
                     + " /data/swarm/certificates/swarm-node.crt: certificate (1 - m1) not valid after Thu, 19 Nov 2026"
                     + " 16:53:18 UTC, and it is currently Fri, 18 Dec 2026 16:53:23 UTC: x509: certificate has expired or"
                     + " is not yet valid: ";
-    private static final String DAMAGED =
+    private static final String DAMAGED_LOG =
             "the engine says 'error' but has no node id: manager stopped: can't initialize raft node: irreparable WAL"
                     + " error: walpb: crc mismatch";
-    private static final String OUT_OF_REACH =
+    private static final String UNREACHABLE_ADDRESS =
             "the engine says 'error' but has no node id: manager stopped: can't initialize raft node: rpc error: code"
                     + " = Unknown desc = could not connect to prospective new cluster member using its advertised address:"
                     + " rpc error";
-    private static final String PANIC =
+    private static final String RAFT_PANIC =
             "not-running: no such file; its log ends with: level=panic msg=\"tocommit(54) is out of range"
                     + " [lastIndex(23)]. Was the raft log corrupted, truncated, or lost?\"";
-    private static final NodeFacts NOTHING =
-            new NodeFacts(null, List.of(), "", "", null, 0, false, false, false, "/var/lib/docker");
-    private static final InetAddress OLD = Site.ip(1);
 
-    private static SwarmSnapshot seen(SwarmState state, String nodeId, String detail) {
+    /** Builds {@link NodeFacts} that show no problem until one is added. */
+    private static final class FactsBuilder {
+        private Optional<Manager> self = Optional.empty();
+        private List<Manager> otherManagers = List.of();
+        private Optional<String> agentWithLeader = Optional.empty();
+        private Optional<String> agentWithNewerState = Optional.empty();
+        private Optional<LocalFacts.AddressChange> addressChange = Optional.empty();
+        private boolean forceFailed;
+
+        FactsBuilder withLeaderAt(String agent) {
+            agentWithLeader = Optional.of(agent);
+            return this;
+        }
+
+        FactsBuilder withNewerStateAt(String agent) {
+            agentWithNewerState = Optional.of(agent);
+            return this;
+        }
+
+        /** Changes the host's address from 10.0.0.1 to 10.0.0.99. */
+        FactsBuilder withNewAddress() {
+            addressChange = Optional.of(new LocalFacts.AddressChange(Site.ip(1), Site.ip(99), "eth0"));
+            return this;
+        }
+
+        FactsBuilder withFailedForce() {
+            forceFailed = true;
+            return this;
+        }
+
+        NodeFacts build() {
+            return new NodeFacts(
+                    self,
+                    otherManagers,
+                    agentWithLeader,
+                    agentWithNewerState,
+                    addressChange,
+                    /* missingRaftEntries= */ 0,
+                    forceFailed,
+                    /* diskFull= */ false,
+                    /* liveRestore= */ false,
+                    "/data");
+        }
+    }
+
+    private static SwarmSnapshot snapshot(SwarmState state, String nodeId, String detail) {
         return new SwarmSnapshot(
                 state,
                 detail,
@@ -58,86 +102,118 @@ class DiagnosisTest {
                 SwarmSnapshot.LocalState.OTHER);
     }
 
-    private static NodeFacts known(int managers, String leading, @Nullable InetAddress lost, boolean forced) {
-        List<Manager> all = Site.managers(managers, 0);
-        return new NodeFacts(
-                all.getFirst(),
-                all.subList(1, managers),
-                leading,
-                "",
-                lost == null ? null : new LocalFacts.AddressChange(lost, Site.ip(99), "eth0"),
-                0,
-                forced,
-                false,
-                false,
-                "/data");
+    private static SwarmSnapshot broken(String error) {
+        return snapshot(SwarmState.BROKEN, "", error);
     }
 
-    static Stream<Arguments> ailments() {
-        NodeFacts alone = known(3, "", null, false);
-        NodeFacts moved = known(3, "", OLD, false);
-        NodeFacts forced = known(3, "", null, true);
-        return Stream.of(
-                arguments(seen(SwarmState.BROKEN, "", EXPIRED), alone, "certificate-expired"),
-                arguments(
-                        seen(SwarmState.BROKEN, "", "certificate (1 - m1) not valid before Tue"), alone, "clock-wrong"),
-                arguments(
-                        SwarmClassifier.classify(
-                                new EngineReplies(
-                                        new ApiReply.Ok<>(new EngineReplies.EngineInfo(
-                                                "active", false, "", "", "", List.of(), null)),
-                                        new ApiReply.NotAsked<>()),
-                                0),
-                        alone,
-                        "engine-stuck"),
-                arguments(seen(SwarmState.BROKEN, "", DAMAGED), alone, "copy-damaged"),
-                arguments(seen(SwarmState.BROKEN, "", OUT_OF_REACH), moved, "address-changed"),
-                // A packet filter can do that, too.
-                arguments(seen(SwarmState.BROKEN, "m1", OUT_OF_REACH), alone, "nothing"),
-                arguments(seen(SwarmState.DOCKER_DOWN, "", PANIC), alone, "copy-damaged"),
-                arguments(seen(SwarmState.DOCKER_DOWN, "", "connection refused"), moved, "nothing"),
-                arguments(seen(SwarmState.NO_LEADER, "m1", "no leader"), alone, "nothing"),
-                arguments(seen(SwarmState.NO_LEADER, "m1", "no leader"), moved, "address-changed"),
-                arguments(seen(SwarmState.HAS_LEADER, "m1", "1 manager"), known(1, "", OLD, false), "address-changed"),
-                // Behind NAT.
-                arguments(seen(SwarmState.HAS_LEADER, "m1", "3 managers"), moved, "nothing"),
-                arguments(
-                        seen(SwarmState.BROKEN, "", "bind: cannot assign requested address"), moved, "address-changed"),
-                arguments(
-                        seen(SwarmState.BROKEN, "", "WAL error cannot be repaired: unexpected EOF"),
-                        alone,
-                        "copy-damaged"),
-                // It has left after the force, and joined as a worker.
-                arguments(
-                        seen(SwarmState.WORKER, "w1", "a worker"),
-                        new NodeFacts(null, Site.managers(3, 0), "", "", null, 0, true, false, false, "/data"),
-                        "nothing"),
-                arguments(seen(SwarmState.WORKER, "m1", "a worker"), alone, "nothing"),
-                arguments(seen(SwarmState.WORKER, "m1", "a worker"), forced, "engine-stuck"),
-                arguments(seen(SwarmState.NO_LEADER, "m1", "no leader"), forced, "nothing"),
-                arguments(seen(SwarmState.LOCKED, "", "locked"), moved, "nothing"),
-                arguments(seen(SwarmState.INACTIVE, "", "in no swarm"), moved, "nothing"));
+    private static SwarmSnapshot dockerDown(String error) {
+        return snapshot(SwarmState.DOCKER_DOWN, "", error);
     }
 
-    @ParameterizedTest
-    @MethodSource("ailments")
-    void everyAilmentHasItsName(SwarmSnapshot seen, NodeFacts known, String reason) {
-        Diagnosis diagnosis = Diagnosis.of(seen, known);
-        assertThat(diagnosis == null ? "nothing" : diagnosis.reason().label()).isEqualTo(reason);
-        assertThat(diagnosis == null || !diagnosis.steps().isEmpty()).isTrue();
+    private static SwarmSnapshot leaderless() {
+        return snapshot(SwarmState.NO_LEADER, "m1", "no leader");
     }
 
-    private static List<String> steps(SwarmSnapshot seen, NodeFacts known) {
-        Diagnosis diagnosis = Diagnosis.of(seen, known);
-        assertThat(diagnosis).isNotNull();
-        return diagnosis.steps().stream()
+    private static SwarmSnapshot runningAsWorker(String nodeId) {
+        return snapshot(SwarmState.WORKER, nodeId, "a worker");
+    }
+
+    private static SwarmSnapshot activeWithoutNodeId() {
+        var info = new EngineReplies.EngineInfo("active", false, "", "", "", List.of(), null);
+        return SwarmClassifier.classify(new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.NotAsked<>()), 0);
+    }
+
+    private static FactsBuilder unknownRole() {
+        return new FactsBuilder();
+    }
+
+    private static FactsBuilder onlyManager() {
+        FactsBuilder facts = new FactsBuilder();
+        facts.self = Optional.of(Site.manager(1, false));
+        return facts;
+    }
+
+    private static FactsBuilder manager() {
+        FactsBuilder facts = onlyManager();
+        facts.otherManagers = List.of(Site.manager(2, false), Site.manager(3, false));
+        return facts;
+    }
+
+    private static FactsBuilder worker() {
+        FactsBuilder facts = new FactsBuilder();
+        facts.otherManagers = Site.managers(3, 0);
+        return facts;
+    }
+
+    private static Diagnosis diagnose(SwarmSnapshot snapshot, FactsBuilder facts) {
+        return Diagnosis.find(snapshot, facts.build()).orElseThrow();
+    }
+
+    /** Returns the recommended commands without their comments. */
+    private static List<String> commands(SwarmSnapshot snapshot, FactsBuilder facts) {
+        return diagnose(snapshot, facts).steps().stream()
                 .map(step -> step.replaceAll(" *#.*", ""))
                 .toList();
     }
 
+    static Stream<Arguments> problems() {
+        return Stream.of(
+                arguments(broken(EXPIRED_CERTIFICATE), manager(), Reason.CERTIFICATE_EXPIRED),
+                arguments(broken("certificate (1 - m1) not valid before Tue"), manager(), Reason.CLOCK_WRONG),
+                arguments(activeWithoutNodeId(), manager(), Reason.ENGINE_STUCK),
+                arguments(runningAsWorker("m1"), manager().withFailedForce(), Reason.ENGINE_STUCK),
+                arguments(broken(DAMAGED_LOG), manager(), Reason.COPY_DAMAGED),
+                arguments(broken("WAL error cannot be repaired: unexpected EOF"), manager(), Reason.COPY_DAMAGED),
+                arguments(dockerDown(RAFT_PANIC), manager(), Reason.COPY_DAMAGED),
+                arguments(broken(UNREACHABLE_ADDRESS), manager().withNewAddress(), Reason.ADDRESS_CHANGED),
+                arguments(leaderless(), manager().withNewAddress(), Reason.ADDRESS_CHANGED),
+                arguments(
+                        snapshot(SwarmState.HAS_LEADER, "m1", "1 manager"),
+                        onlyManager().withNewAddress(),
+                        Reason.ADDRESS_CHANGED),
+                arguments(
+                        broken("bind: cannot assign requested address"),
+                        manager().withNewAddress(),
+                        Reason.ADDRESS_CHANGED));
+    }
+
+    @ParameterizedTest
+    @MethodSource("problems")
+    void recognizesProblemAndRecommendsSteps(SwarmSnapshot snapshot, FactsBuilder facts, Reason expected) {
+        Diagnosis diagnosis = diagnose(snapshot, facts);
+        assertThat(diagnosis.reason()).isEqualTo(expected);
+        assertThat(diagnosis.steps()).isNotEmpty();
+    }
+
+    static Stream<Arguments> inconclusiveStates() {
+        return Stream.of(
+                // A firewall causes the same error as a changed address.
+                arguments(snapshot(SwarmState.BROKEN, "m1", UNREACHABLE_ADDRESS), manager()),
+                arguments(dockerDown("connection refused"), manager().withNewAddress()),
+                arguments(leaderless(), manager()),
+                // The other managers still reach this node, so it is behind NAT.
+                arguments(
+                        snapshot(SwarmState.HAS_LEADER, "m1", "3 managers"),
+                        manager().withNewAddress()),
+                // The node has left after the failed force, and joined as a worker.
+                arguments(runningAsWorker("w1"), worker().withFailedForce()),
+                arguments(runningAsWorker("m1"), manager()),
+                arguments(leaderless(), manager().withFailedForce()),
+                arguments(snapshot(SwarmState.LOCKED, "", "locked"), manager().withNewAddress()),
+                arguments(
+                        snapshot(SwarmState.INACTIVE, "", "in no swarm"),
+                        manager().withNewAddress()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("inconclusiveStates")
+    void diagnosesNothingWithoutClearSymptoms(SwarmSnapshot snapshot, FactsBuilder facts) {
+        assertThat(Diagnosis.find(snapshot, facts.build())).isEmpty();
+    }
+
     @Test
-    void whereNobodyLeadsOneManagerIsForcedWithAllItHas() {
-        assertThat(steps(seen(SwarmState.BROKEN, "", EXPIRED), known(3, "", null, false)))
+    void recommendsForceForExpiredCertificateIfNoLeaderExists() {
+        assertThat(commands(broken(EXPIRED_CERTIFICATE), manager()))
                 .containsSubsequence(
                         "systemctl stop docker.socket docker",
                         "cp -a /data/swarm /data/swarm.before",
@@ -147,64 +223,55 @@ class DiagnosisTest {
     }
 
     @Test
-    void whereAnotherManagerLeadsNothingIsForced() {
-        SwarmSnapshot expired = seen(SwarmState.BROKEN, "", EXPIRED);
-        assertThat(steps(expired, known(3, "b", null, false)))
+    void recommendsRejoinInsteadOfForceIfLeaderExists() {
+        assertThat(commands(broken(EXPIRED_CERTIFICATE), manager().withLeaderAt("b")))
                 .contains("docker swarm leave --force", "docker node demote m1")
                 .noneMatch(step -> step.contains("--force-new-cluster"))
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.1 "));
-        SwarmSnapshot moved = seen(SwarmState.NO_LEADER, "m1", "no leader");
-        assertThat(steps(moved, known(3, "b", OLD, false)))
+        assertThat(commands(leaderless(), manager().withLeaderAt("b").withNewAddress()))
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
     }
 
-    /** A force would succeed, and the next manager that joins would cost the quorum. */
+    /** Forcing with the new address would succeed, but the quorum would be lost again when the next manager joins. */
     @Test
-    void aHostWithANewAddressGetsItsOldOneBack() {
-        assertThat(steps(seen(SwarmState.NO_LEADER, "m1", "no leader"), known(3, "", OLD, false)))
+    void recommendsRestoringOldAddressIfNoLeaderExists() {
+        assertThat(commands(leaderless(), manager().withNewAddress()))
                 .containsExactly("ip addr add 10.0.0.1/24 dev eth0", "docker node ls");
     }
 
     @Test
-    void aWorkerIsNeitherForcedNorPromoted() {
-        NodeFacts worker = new NodeFacts(
-                null, Site.managers(3, 0), "b", "", known(3, "", OLD, false).moved(), 0, false, false, false, "/data");
-        assertThat(steps(seen(SwarmState.WORKER, "w1", "a worker"), worker))
+    void recommendsThatWorkerRejoinsAsWorker() {
+        assertThat(commands(runningAsWorker("w1"), worker().withLeaderAt("b").withNewAddress()))
                 .contains("docker swarm join-token worker", "docker node rm w1")
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
-        Diagnosis expired = Diagnosis.of(seen(SwarmState.BROKEN, "", EXPIRED), NOTHING);
-        assertThat(expired).isNotNull();
-        assertThat(expired.steps().getFirst()).contains("this is a worker: skip the other steps", "join-token worker");
+        assertThat(diagnose(broken(EXPIRED_CERTIFICATE), unknownRole()).steps().getFirst())
+                .contains("this is a worker: skip the other steps", "join-token worker");
     }
 
     @Test
-    void whatOthersCallThemselvesIsNoCommand() {
-        SwarmSnapshot expired = seen(SwarmState.BROKEN, "", EXPIRED);
-        assertThat(Diagnosis.of(expired, known(3, "b\nrm -rf /", null, false)).steps())
+    void preventsCommandInjectionThroughAgentName() {
+        assertThat(diagnose(broken(EXPIRED_CERTIFICATE), manager().withLeaderAt("b\nrm -rf /"))
+                        .steps())
                 .noneMatch(step -> step.contains("\n"));
     }
 
     @Test
-    void anExpiredCopyIsNotForcedBesideOneThatRuns() {
-        List<Manager> all = Site.managers(3, 0);
-        var known = new NodeFacts(all.getFirst(), all.subList(1, 3), "", "b", null, 0, false, false, false, "/data");
-        assertThat(steps(seen(SwarmState.BROKEN, "", EXPIRED), known))
+    void doesNotRecommendForceIfAnotherManagerMayHaveNewerState() {
+        assertThat(commands(broken(EXPIRED_CERTIFICATE), manager().withNewerStateAt("b")))
                 .containsExactly("ls /data/swarm/raft", "holdfast heal status");
     }
 
     @Test
-    void aManagerWhoseOthersAreUnknownIsNotTakenForTheOnlyOne() {
-        NodeFacts unknown = NOTHING;
-        assertThat(steps(seen(SwarmState.BROKEN, "", EXPIRED), unknown))
+    void doesNotAssumeSingleManagerIfManagersAreUnknown() {
+        assertThat(commands(broken(EXPIRED_CERTIFICATE), unknownRole()))
                 .containsSubsequence("docker node ls", "systemctl stop docker.socket docker");
-        assertThat(steps(seen(SwarmState.BROKEN, "", DAMAGED), unknown)).noneMatch(step -> step.contains("BACKUP"));
-        assertThat(steps(seen(SwarmState.BROKEN, "", DAMAGED), known(1, "", null, false)))
-                .anyMatch(step -> step.contains("BACKUP"));
+        assertThat(commands(broken(DAMAGED_LOG), unknownRole())).noneMatch(step -> step.contains("BACKUP"));
+        assertThat(commands(broken(DAMAGED_LOG), onlyManager())).anyMatch(step -> step.contains("BACKUP"));
     }
 
     @Test
-    void theLabelsAreReadBeforeTheOldEntryGoes() {
-        assertThat(steps(seen(SwarmState.BROKEN, "", EXPIRED), known(3, "b", null, false)))
+    void readsLabelsBeforeRemovingOldNode() {
+        assertThat(commands(broken(EXPIRED_CERTIFICATE), manager().withLeaderAt("b")))
                 .containsSubsequence("docker node inspect --pretty m1", "docker node rm m1");
     }
 }
