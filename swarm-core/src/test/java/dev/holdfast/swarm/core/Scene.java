@@ -3,9 +3,6 @@ package dev.holdfast.swarm.core;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Daemon;
-import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.EngineFault;
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -88,33 +85,19 @@ public final class Scene {
      * leader.
      */
     public static SwarmNode manager(int n, boolean reached) {
-        Manager raft = new Manager(
-                "m" + n, "host" + n, new Endpoint("10.0.0." + n, 2377), reached ? "reachable" : "unreachable", n == 1);
-        return new SwarmNode(
-                "m" + n,
-                "host" + n,
-                "manager",
-                "active",
-                reached ? "ready" : "down",
-                "10.0.0." + n,
-                10,
-                Set.of(),
-                raft,
-                SwarmNode.Traits.NONE);
+        return new NodeBuilder(n)
+                .inRaft(reached ? "reachable" : "unreachable", n == 1)
+                .state(reached ? "ready" : "down")
+                .build();
     }
 
     public static SwarmNode worker(int n, boolean ready) {
-        return new SwarmNode(
-                "m" + n,
-                "host" + n,
-                "worker",
-                "active",
-                ready ? "ready" : "down",
-                "10.0.0." + n,
-                10,
-                Set.of(),
-                null,
-                SwarmNode.Traits.NONE);
+        return ready ? NodeBuilder.worker(n) : NodeBuilder.downWorker(n);
+    }
+
+    /** Returns the report of agent number {@code n}, whose Docker daemon is in the given state. */
+    public static AgentReport report(int n, SwarmState state) {
+        return report(n, state, null);
     }
 
     /** Returns the report of agent number {@code n}, which announces the given action to the other agents. */
@@ -142,38 +125,16 @@ public final class Scene {
 
     /** Makes Docker report a Swarm with a leader and the given nodes. */
     public Scene leader(SwarmNode... nodes) {
-        List<Manager> managers = Stream.of(nodes)
-                .map(SwarmNode::manager)
-                .filter(Objects::nonNull)
-                .toList();
-        return engine(new SwarmSnapshot(
-                SwarmState.HAS_LEADER,
-                "",
-                null,
-                "m1",
-                "10.0.0.1",
-                managers,
-                List.of(nodes),
-                CLUSTER,
-                0,
-                EngineFault.NONE,
-                SwarmSnapshot.LocalState.OTHER));
+        return engine(SnapshotBuilder.withLeader(nodes).build());
     }
 
     /** Makes Docker report the given state, with the last known managers and no node list. */
     public Scene engine(SwarmState state) {
-        return engine(new SwarmSnapshot(
-                state,
-                "",
-                null,
-                "m1",
-                "10.0.0.1",
-                world.memory().known().managers(),
-                List.of(),
-                null,
-                0,
-                EngineFault.NONE,
-                SwarmSnapshot.LocalState.OTHER));
+        return engine(new SnapshotBuilder(state)
+                .nodeId("m1")
+                .nodeAddress("10.0.0.1")
+                .managers(world.memory().known().managers())
+                .build());
     }
 
     public Scene engine(SwarmSnapshot snapshot) {

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.force;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.EngineReplies;
@@ -10,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import java.util.List;
 import java.util.Optional;
@@ -88,18 +90,11 @@ class DiagnosisTest {
     }
 
     private static SwarmSnapshot snapshot(SwarmState state, String nodeId, String detail) {
-        return new SwarmSnapshot(
-                state,
-                detail,
-                null,
-                nodeId,
-                "",
-                List.of(),
-                List.of(),
-                null,
-                0,
-                EngineFault.of(detail),
-                SwarmSnapshot.LocalState.OTHER);
+        return new SnapshotBuilder(state)
+                .nodeId(nodeId)
+                .detail(detail)
+                .dockerFault(EngineFault.of(detail))
+                .build();
     }
 
     private static SwarmSnapshot broken(String error) {
@@ -141,7 +136,7 @@ class DiagnosisTest {
 
     private static FactsBuilder worker() {
         FactsBuilder facts = new FactsBuilder();
-        facts.otherManagers = Site.managers(3, 0);
+        facts.otherManagers = Site.managers(3);
         return facts;
     }
 

@@ -10,7 +10,11 @@ import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.WORKER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.ServiceBuilder;
+import dev.holdfast.swarm.core.SnapshotBuilder;
+import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
@@ -36,6 +40,7 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.world.Engine;
@@ -49,7 +54,6 @@ import dev.holdfast.swarm.core.world.Storage;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -60,26 +64,36 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Hosts m1, m2 and so on, each with a {@link Scene}. They hear each other's real reports, and a force is made at once. */
+/**
+ * Test fixture for the decision to force ({@code docker swarm init --force-new-cluster}): a fake Swarm with one
+ * agent on each host, on a fake clock. A test changes the fields of a {@link Node}, lets time pass, and asserts on
+ * the plans. The agents run the real rules and exchange their real reports, and a force takes effect at once.
+ *
+ * <p>Host number N has the node id mN, the address 10.0.0.N and the agent name aN. Host 1 starts as VRRP MASTER.
+ */
 final class Site {
     static final InetAddress VIP = ip(70);
 
     final List<Node> nodes = new ArrayList<>();
     final List<SwarmService> services = new ArrayList<>();
     final List<SwarmTask> tasks = new ArrayList<>();
-    final Set<String> reasons = new HashSet<>();
-    final Set<String> decidingConditions = new HashSet<>();
+
+    /** The reasons of all plans so far, for {@link ForceCoverageTest}. */
+    final Set<Reason> reasons = new HashSet<>();
+    /** The conditions that gave those reasons. */
+    final Set<Condition> decidingConditions = new HashSet<>();
+
     final Node a;
     final Node b;
 
-    /** One host. Its fields are what its sensors find. */
+    /** One host. Its mutable fields are the facts that the agent's queries return. */
     final class Node {
         final int number;
-        final Scene scene = new Scene().sensor(this::sense);
+        final Scene scene = new Scene().sensor(this::answerQuery);
         final List<Call.Force> forces = new ArrayList<>();
         final Set<InetAddress> addresses;
         final Map<Witness, Witness.Outcome> witnesses = new HashMap<>();
-        /** How the managers answer here, where that differs from the truth. */
+        /** Probe results by host number that replace the real ones, for example to simulate a firewall. */
         final Map<Integer, Reach> reach = new HashMap<>();
 
         SwarmState state = HAS_LEADER;
@@ -87,22 +101,33 @@ final class Site {
         EngineFault fault = EngineFault.NONE;
         ConnectionFault connection = ConnectionFault.NOT_RUNNING;
         ClusterFacts cluster = Scene.CLUSTER;
+        /** The managers that this host's Docker daemon lists. */
         List<Manager> listed;
+
         String address;
+        /** The role with which Docker lists the nodes that are not Raft members. */
         String othersRole = "worker";
+
         Duration uptime = Duration.ofDays(9);
         LocalFacts.AddressChange moved;
+        /** VRRP routers whose advertisements arrive here, but that do not respond to this host. */
         List<InetAddress> rivals = List.of();
+
         Result result = Result.SUCCESS;
+        /** The Raft index that Docker's API reports. */
         long index = 10;
+        /** The last index of the Raft log on disk; 0 if unknown. */
         long lastIndex;
+
         long freeBytes = Long.MAX_VALUE;
         boolean agent = true;
         boolean liveRestore;
         boolean keyEncrypted;
         boolean diverted;
         boolean probesHang;
+        /** The agent's latest plan; null before the first round. */
         Plan plan;
+
         private Moment booted = world().now();
 
         Node(int number, int managers) {
@@ -125,13 +150,26 @@ final class Site {
             return world().memory().copy().version();
         }
 
-        void configure(InetAddress advertise, HealConfig heal) {
+        void setAdvertiseAddress(InetAddress advertise) {
+            configure(advertise, HealConfig.defaults());
+        }
+
+        /** Disables the boot grace, raises the minimum backoff to 40 s, and sets the witnesses if any are given. */
+        void configureWithoutBootGrace(Witness... configuredWitnesses) {
+            configure(null, config(Duration.ZERO, configuredWitnesses));
+        }
+
+        void enableAutolock() {
+            cluster = new ClusterFacts("cluster", true, 0, null, 0);
+        }
+
+        private void configure(InetAddress advertise, HealConfig heal) {
             scene.tell(new Observation.Configured(
                     new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, advertise, heal, Set.of(VIP))));
         }
 
-        void policy(HealMode policy) {
-            scene.policy(policy);
+        void policy(HealMode mode) {
+            scene.policy(mode);
         }
 
         void master(boolean master) {
@@ -153,10 +191,12 @@ final class Site {
             master(master);
         }
 
+        /** Simulates the operator's {@code holdfast heal now}. */
         void order() {
             scene.tell(new Observation.Ordered(Order.LOOK)).tell(new Observation.Ordered(Order.HEAL));
         }
 
+        /** Puts Docker into the state that a successful force leaves. */
         void leadAlone() {
             state = HAS_LEADER;
             listed = List.of(manager(number, true));
@@ -164,55 +204,39 @@ final class Site {
             index += 10;
         }
 
-        void assertPlan(String expected) {
-            assertThat(plan.kind() + " " + plan.reasonLabel())
-                    .as(plan.explanation())
-                    .isEqualTo(expected);
+        void assertPlan(Class<? extends Plan> type, Reason reason) {
+            assertThat(plan).isInstanceOf(type).returns(reason, Plan::reason);
         }
 
-        private Reach reaches(int other) {
-            return reach.getOrDefault(
-                    other,
-                    other <= nodes.size()
-                                    && Set.of(HAS_LEADER, NO_LEADER, ELECTING).contains(node(other).state)
-                            ? Reach.ANSWERS
-                            : Reach.SILENT);
+        /** Lets the time pass, and asserts that this host makes the cluster's first and only force meanwhile. */
+        void assertForcesWithin(Duration time) {
+            assertThat(forces()).isEmpty();
+            pass(time.toSeconds());
+            assertThat(forces()).as("%s", plan).containsExactly(number);
         }
 
-        private Object sense(Question<?> question) {
-            return switch (question) {
+        private Reach probeDirectly(int other) {
+            boolean managerRuns = other <= nodes.size()
+                    && Set.of(HAS_LEADER, NO_LEADER, ELECTING).contains(node(other).state);
+            return reach.getOrDefault(other, managerRuns ? Reach.ANSWERS : Reach.SILENT);
+        }
+
+        /** Answers a query from the fields, or returns null for a query that this fixture does not support. */
+        private Object answerQuery(Question<?> query) {
+            return switch (query) {
                 case Question.Poll _ -> new Engine.Reading(snapshot(), "", liveRestore);
-                case Question.Local _ ->
-                    new LocalFacts(
-                            uptime.plus(world().now().since(booted)),
-                            lastIndex,
-                            freeBytes,
-                            keyEncrypted,
-                            moved,
-                            listed.stream()
-                                    .filter(_ -> diverted)
-                                    .map(one -> detour(one.endpoint()))
-                                    .toList());
-                case Question.Probe(Endpoint at)
-                when !probesHang -> {
-                    int other = at.address().getAddress()[3];
-                    yield new Sightings.Probe(
-                            reaches(other),
-                            others().filter(one -> one.agent && one.reaches(other) == Reach.ANSWERS)
-                                    .map(Node::name)
-                                    .toList(),
-                            diverted ? detour(at) : null);
-                }
+                case Question.Local _ -> localFacts();
+                case Question.Probe(Endpoint endpoint) when !probesHang -> probe(endpoint);
                 case Question.AskWitness(Witness witness) ->
                     new Witness.Answer(witness, witnesses.getOrDefault(witness, Witness.Outcome.ANSWERED), "asked");
-                case Question.IsManager(Endpoint at) -> reaches(at.address().getAddress()[3]) == Reach.ANSWERS;
+                case Question.IsManager(Endpoint endpoint) -> probeDirectly(hostNumber(endpoint)) == Reach.ANSWERS;
                 case Question.Rivals _ ->
                     new OneWayCut.Deaf(rivals, world().memory().cut().fromEarlierRun(world()));
                 case Question.Services _ ->
                     new ApiReply.Ok<>(new Workload(List.copyOf(services), List.copyOf(tasks), true));
                 case Question.LivingNodes _ ->
-                    others().filter(one -> one.state != DOCKER_DOWN)
-                            .map(one -> "m" + one.number)
+                    others().filter(host -> host.state != DOCKER_DOWN)
+                            .map(host -> "m" + host.number)
                             .collect(Collectors.toSet());
                 case Question.Ask(String other, PeerRequest.Heal heal) -> {
                     node(Integer.parseInt(other.substring(1))).scene.tell(new Observation.Requested(name(), heal));
@@ -222,60 +246,72 @@ final class Site {
             };
         }
 
+        private LocalFacts localFacts() {
+            List<Sightings.Route> detours =
+                    diverted ? Manager.endpoints(listed).map(Site::vpnRoute).toList() : List.of();
+            Duration currentUptime = uptime.plus(world().now().since(booted));
+            return new LocalFacts(currentUptime, lastIndex, freeBytes, keyEncrypted, moved, detours);
+        }
+
+        private Sightings.Probe probe(Endpoint endpoint) {
+            int target = hostNumber(endpoint);
+            List<String> reachedBy = others().filter(host -> host.agent && host.probeDirectly(target) == Reach.ANSWERS)
+                    .map(Node::name)
+                    .toList();
+            return new Sightings.Probe(probeDirectly(target), reachedBy, diverted ? vpnRoute(endpoint) : null);
+        }
+
         private Stream<Node> others() {
-            return nodes.stream().filter(one -> one != this);
+            return nodes.stream().filter(host -> host != this);
         }
 
         private SwarmSnapshot snapshot() {
             boolean hasNode = !Set.of(DOCKER_DOWN, INACTIVE, BROKEN, LOCKED).contains(state);
-            return new SwarmSnapshot(
-                    state,
-                    "",
-                    state == DOCKER_DOWN ? connection : null,
-                    hasNode ? "m" + number : "",
-                    address,
-                    hasNode ? listed : List.of(),
-                    state == HAS_LEADER ? nodes.stream().map(this::entry).toList() : List.of(),
-                    state == HAS_LEADER ? cluster : null,
-                    0,
-                    fault,
-                    local);
+            SnapshotBuilder snapshot = new SnapshotBuilder(state)
+                    .nodeAddress(address)
+                    .dockerFault(fault)
+                    .localState(local);
+            if (hasNode) {
+                snapshot.nodeId("m" + number).managers(listed);
+            }
+            if (state == DOCKER_DOWN) {
+                snapshot.connectionFault(connection);
+            }
+            if (state == HAS_LEADER) {
+                snapshot.nodes(nodes.stream().map(this::listEntry).toList()).cluster(cluster);
+            }
+            return snapshot.build();
         }
 
-        private SwarmNode entry(Node other) {
-            String id = "m" + other.number;
-            Manager raft = listed.stream()
-                    .filter(one -> one.id().equals(id))
+        private SwarmNode listEntry(Node other) {
+            NodeBuilder entry = new NodeBuilder(other.number)
+                    .role(othersRole)
+                    .state(other.state == DOCKER_DOWN ? "down" : "ready")
+                    .address(other.address)
+                    .version(index);
+            listed.stream()
+                    .filter(manager -> manager.id().equals("m" + other.number))
                     .findFirst()
-                    .orElse(null);
-            return new SwarmNode(
-                    id,
-                    "host" + other.number,
-                    raft == null ? othersRole : "manager",
-                    "active",
-                    other.state == DOCKER_DOWN ? "down" : "ready",
-                    other.address,
-                    index,
-                    Set.of(),
-                    raft,
-                    SwarmNode.Traits.NONE);
+                    .ifPresent(manager -> entry.role("manager").raftMember(manager));
+            return entry.build();
         }
 
-        private void second() {
-            others().forEach(one -> {
-                if (one.agent && one.plan != null) {
-                    scene.hears(OwnReport.of(one.name(), one.world()));
+        /** Receives the other agents' reports, runs one reconciliation round, and executes a planned force. */
+        private void runRound() {
+            others().forEach(host -> {
+                if (host.agent && host.plan != null) {
+                    scene.hears(OwnReport.of(host.name(), host.world()));
                 } else {
-                    scene.silent(one.name());
+                    scene.silent(host.name());
                 }
             });
             scene.fact(new Question.Addresses(), Set.copyOf(addresses));
             plan = scene.plan(Rules.FORCE);
-            if (reasons.add(plan.reasonLabel())) {
-                Conditions.all(world()).stream()
-                        .filter(one -> one.objection() != null)
-                        .limit(1)
-                        .forEach(one -> decidingConditions.add(one.sentence()));
+            if (reasons.add(plan.reason())) {
+                Conditions.ALL.stream()
+                        .filter(condition -> condition.objection(world()).isPresent())
+                        .findFirst()
+                        .ifPresent(decidingConditions::add);
             }
             if (plan instanceof Plan.Act act) {
                 forces.add((Call.Force) act.call());
@@ -287,7 +323,7 @@ final class Site {
         }
     }
 
-    /** The last manager leads, and m1 is MASTER. No agent has looked yet. */
+    /** Creates a cluster whose agents have not polled Docker yet. The managers come first, and the last one leads. */
     Site(int managers, int workers) {
         for (int number = 1; number <= managers + workers; number++) {
             nodes.add(new Node(number, managers));
@@ -298,16 +334,29 @@ final class Site {
         a.master(true);
     }
 
+    /** Returns a healthy cluster whose agents have already seen the leader and each other. */
     static Site of(int managers) {
-        return new Site(managers, 0).pass(2);
+        Site cluster = new Site(managers, 0);
+        cluster.pass(2);
+        return cluster;
     }
 
     static InetAddress ip(int number) {
         return InetAddress.ofLiteral("10.0.0." + number);
     }
 
-    static Manager manager(int number, boolean leads) {
-        return new Manager("m" + number, "host" + number, new Endpoint("10.0.0." + number, 2377), "reachable", leads);
+    private static int hostNumber(Endpoint endpoint) {
+        return endpoint.address().getAddress()[3];
+    }
+
+    static Manager manager(int number, boolean isLeader) {
+        return new Manager(
+                "m" + number, "host" + number, new Endpoint("10.0.0." + number, 2377), "reachable", isLeader);
+    }
+
+    /** Returns the first {@code count} managers, none of which is the leader. */
+    static List<Manager> managers(int count) {
+        return managers(count, 0);
     }
 
     static List<Manager> managers(int count, int leader) {
@@ -316,21 +365,21 @@ final class Site {
                 .toList();
     }
 
-    static HealConfig config(Duration bootGrace, Witness... witnesses) {
-        HealConfig usual = HealConfig.defaults();
+    private static HealConfig config(Duration bootGrace, Witness... witnesses) {
+        HealConfig defaults = HealConfig.defaults();
         return new HealConfig(
-                usual.mode(),
-                usual.hold(),
+                defaults.mode(),
+                defaults.hold(),
                 List.of(witnesses),
                 Duration.ofSeconds(40),
-                usual.backoffMax(),
+                defaults.backoffMax(),
                 bootGrace,
-                usual.patience(),
+                defaults.patience(),
                 List.of(),
-                usual.rejoin());
+                defaults.rejoin());
     }
 
-    private static Sightings.Route detour(Endpoint manager) {
+    private static Sightings.Route vpnRoute(Endpoint manager) {
         return new Sightings.Route(manager, "vpn", ip(200));
     }
 
@@ -338,93 +387,91 @@ final class Site {
         return nodes.get(number - 1);
     }
 
-    /** A service with a task on each of these hosts. */
-    Site runs(String name, boolean withData, int... hosts) {
-        return runs(
-                new SwarmService(
-                        name,
-                        name,
-                        hosts.length,
-                        Map.of(),
-                        List.of(),
-                        1,
-                        false,
-                        withData,
-                        false,
-                        SwarmService.Template.of(List.of())),
-                hosts);
+    /** Deploys a stateless service with one task on each of the given hosts. */
+    void deployOn(List<Integer> hostNumbers, String name) {
+        runs(new ServiceBuilder(name).replicas(hostNumbers.size()).build(), hostNumbers);
     }
 
-    Site runs(SwarmService service, int... hosts) {
+    void deployWithLocalDataOn(List<Integer> hostNumbers, String name) {
+        runs(
+                new ServiceBuilder(name)
+                        .replicas(hostNumbers.size())
+                        .withLocalData()
+                        .build(),
+                hostNumbers);
+    }
+
+    private void runs(SwarmService service, List<Integer> hostNumbers) {
         services.add(service);
-        for (int host : hosts) {
-            tasks.add(new SwarmTask(
-                    service.id() + host,
-                    service.id(),
-                    "m" + host,
-                    host,
-                    "running",
-                    "running",
-                    "",
-                    Instant.EPOCH,
-                    Map.of()));
-            node(host)
-                    .scene
-                    .fact(
-                            new Question.Containers(),
-                            new ApiReply.Ok<>(tasks.stream()
-                                    .filter(task -> task.slot() == host)
-                                    .map(task -> new TaskContainer(
-                                            task.id(),
-                                            task.id(),
-                                            task.serviceId(),
-                                            task.serviceId(),
-                                            task.nodeId(),
-                                            false))
-                                    .toList()));
+        for (int number : hostNumbers) {
+            String nodeId = "m" + number;
+            tasks.add(new TaskBuilder(service.id() + number, service.id())
+                    .nodeId(nodeId)
+                    .slot(number)
+                    .build());
+            List<TaskContainer> containers = tasks.stream()
+                    .filter(task -> task.nodeId().equals(nodeId))
+                    .map(Site::containerOf)
+                    .toList();
+            node(number).scene.fact(new Question.Containers(), new ApiReply.Ok<>(containers));
         }
-        return pass(2);
+        pass(2);
     }
 
-    /** These hosts are off, and the other managers have no leader. */
-    Site lose(int... numbers) {
-        nodes.stream().filter(one -> one.state == HAS_LEADER).forEach(one -> one.state = NO_LEADER);
-        for (int number : numbers) {
+    private static TaskContainer containerOf(SwarmTask task) {
+        return new TaskContainer(task.id(), task.id(), task.serviceId(), task.serviceId(), task.nodeId(), false);
+    }
+
+    /** Makes every manager that has a leader report "no leader". */
+    void loseLeader() {
+        nodes.stream().filter(host -> host.state == HAS_LEADER).forEach(host -> host.state = NO_LEADER);
+    }
+
+    /** Powers off the given hosts. The remaining managers lose their leader. */
+    void lose(int... hostNumbers) {
+        loseLeader();
+        for (int number : hostNumbers) {
             node(number).state = DOCKER_DOWN;
             node(number).agent = false;
         }
-        return this;
     }
 
-    Site pass(int seconds) {
-        for (int i = 0; i < seconds; i++) {
-            nodes.forEach(one -> one.scene.tick(Duration.ofSeconds(1)));
-            nodes.stream().filter(one -> one.agent).forEach(Node::second);
+    /** Advances the clock, with one reconciliation round per second on every running agent. */
+    void pass(long seconds) {
+        for (long i = 0; i < seconds; i++) {
+            nodes.forEach(host -> host.scene.tick(Duration.ofSeconds(1)));
+            nodes.stream().filter(host -> host.agent).forEach(Node::runRound);
         }
-        return this;
     }
 
-    /** {@return the host of each force} */
+    /** Returns the host's number for each force so far, ordered by host. */
     List<Integer> forces() {
         return nodes.stream()
-                .flatMap(one -> one.forces.stream().map(_ -> one.number))
+                .flatMap(host -> host.forces.stream().map(_ -> host.number))
                 .toList();
     }
 
-    /** Nobody forces for that long, and then m1 has this plan. */
-    Site expect(int seconds, String plan) {
-        List<Integer> before = forces();
-        pass(seconds);
-        assertThat(forces()).isEqualTo(before);
-        a.assertPlan(plan);
-        return this;
+    void assertWaitsAfter(Duration time, Reason reason) {
+        assertPlanAfter(time, Plan.Wait.class, reason);
     }
 
-    /** That host forces within this time, and nobody else has. */
-    Site heals(int host, int seconds) {
-        assertThat(forces()).isEmpty();
-        pass(seconds);
-        assertThat(forces()).as("%s", node(host).plan).containsExactly(host);
-        return this;
+    void assertRefusesAfter(Duration time, Reason reason) {
+        assertPlanAfter(time, Plan.Refuse.class, reason);
+    }
+
+    void assertIdleAfter(Duration time, Reason reason) {
+        assertPlanAfter(time, Plan.Nothing.class, reason);
+    }
+
+    void assertWouldForceAfter(Duration time, Reason reason) {
+        assertPlanAfter(time, Plan.Would.class, reason);
+    }
+
+    /** Lets the time pass, and asserts that no host forces meanwhile and that host 1 then has the given plan. */
+    private void assertPlanAfter(Duration time, Class<? extends Plan> type, Reason reason) {
+        List<Integer> before = forces();
+        pass(time.toSeconds());
+        assertThat(forces()).isEqualTo(before);
+        a.assertPlan(type, reason);
     }
 }

@@ -9,15 +9,20 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests which agent a VRRP MASTER whose own Docker daemon is down asks to force a new cluster. The preconditions of
+ * the force are tested in the {@code force} package.
+ */
 class ForceNewClusterTest {
     @ParameterizedTest
     @CsvSource({"12, 11, a2", "11, 12, a3", "11, 11, a3"})
-    void ofEqualVersionsAMasterWithoutEngineAsksTheLongerLog(long second, long third, String asked) {
-        Scene scene = new Scene()
+    void delegatesToLongerRaftLogIfStateVersionsAreEqual(long logEndOfA2, long logEndOfA3, String expectedDelegate) {
+        Scene builder = new Scene()
                 .master()
                 .engine(SwarmState.DOCKER_DOWN)
-                .hears(Nodes.with(Scene.report(2, SwarmState.NO_LEADER, null), "logEnd", second))
-                .hears(Nodes.with(Scene.report(3, SwarmState.NO_LEADER, null), "logEnd", third));
-        assertThat(Healers.toAsk(scene.pass(2).world()).map(AgentReport::agent)).contains(asked);
+                .hears(Nodes.with(Scene.report(2, SwarmState.NO_LEADER), "logEnd", logEndOfA2))
+                .hears(Nodes.with(Scene.report(3, SwarmState.NO_LEADER), "logEnd", logEndOfA3));
+        assertThat(Healers.toAsk(builder.pass(2).world()).map(AgentReport::agent))
+                .contains(expectedDelegate);
     }
 }

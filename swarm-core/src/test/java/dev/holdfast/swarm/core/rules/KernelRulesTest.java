@@ -14,35 +14,42 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests the two rules that repair the kernel's network state: {@link RemoveLink} deletes VXLAN links that Docker has
+ * leaked, and {@link Reconnect} resets stalled TCP connections to other managers. The agent runs on m1, one of three
+ * managers.
+ */
 class KernelRulesTest {
 
-    private static final Endpoint SECOND = new Endpoint("10.0.0.2", 2377);
+    private static final Endpoint M2_ENDPOINT = new Endpoint("10.0.0.2", 2377);
 
     private final ForcedHost host = new ForcedHost();
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # name, seconds until it is made anew, policy, tries
+            # link name, seconds until the link is recreated, heal mode, expected removal attempts
             vx-001001-k3x9a, 100, GUARDED, 1
             vx-001001-k3x9a,   8, GUARDED, 0
             vx-001001-k3x9a, 100, OBSERVE, 0
             vx-office,       100, GUARDED, 0
             """)
-    void onlyAnEnginesLinkThatStaysIsRemoved(String name, int lifetime, HealMode policy, int tries) {
+    void removesOnlyDockerLinksThatStayDown(String name, int lifetime, HealMode mode, int attempts) {
         host.result = Result.FAILURE;
-        host.scene.policy(policy);
+        host.scene.policy(mode);
         for (int second = 0; second < 39; second++) {
+            // A recreated link has a new interface index.
+            int linkIndex = second / lifetime;
             host.scene
-                    .fact(new Question.LinksDown(), Map.of(second / lifetime, name))
-                    .fact(new Question.LinkDown(second / lifetime), true);
+                    .fact(new Question.LinksDown(), Map.of(linkIndex, name))
+                    .fact(new Question.LinkDown(linkIndex), true);
             host.run(1);
         }
-        assertThat(host.count(Action.REMOVE_LINK)).isEqualTo(tries);
+        assertThat(host.count(Action.REMOVE_LINK)).isEqualTo(attempts);
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # stalled, answers, policy, seconds, resets
+            # stalled, accepts new connections, heal mode, seconds to run, expected resets
             true,  true,  GUARDED,    2,  1
             false, true,  GUARDED,  100,  0
             true,  false, GUARDED,  100,  0
@@ -51,31 +58,32 @@ class KernelRulesTest {
             true,  true,  GUARDED, 3600, 20
             true,  true,  GUARDED, 3610, 21
             """)
-    void onlyAStalledConnectionToAManagerThatAnswersIsReset(
-            boolean stalled, boolean answers, HealMode policy, int seconds, int resets) {
+    void resetsStalledConnectionToReachableManagerWithinRateLimit(
+            boolean stalled, boolean acceptsConnections, HealMode mode, int seconds, int resets) {
         host.scene
-                .policy(policy)
+                .policy(mode)
                 .engine(SwarmState.ELECTING)
-                .fact(new Question.Stalled(), stalled ? Set.of(SECOND) : Set.of())
-                .fact(new Question.Connect(SECOND), answers);
+                .fact(new Question.Stalled(), stalled ? Set.of(M2_ENDPOINT) : Set.of())
+                .fact(new Question.Connect(M2_ENDPOINT), acceptsConnections);
         assertThat(host.run(seconds).count(Action.RECONNECT)).isEqualTo(resets);
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # here,     second,     third,      resets of the connection to the second
+            # state of m1, of m2, of m3, expected resets of the connection to m2
             NO_LEADER,  NO_LEADER,  HAS_LEADER, 0
             NO_LEADER,  NO_LEADER,  NO_LEADER,  1
             NO_LEADER,  HAS_LEADER, NO_LEADER,  1
             HAS_LEADER, NO_LEADER,  HAS_LEADER, 1
             """)
-    void managersThatWereLeftOutReachTheLeaderFirst(SwarmState here, SwarmState second, SwarmState third, int resets) {
+    void doesNotReconnectLeaderlessManagersWhileLeaderExistsElsewhere(
+            SwarmState m1State, SwarmState m2State, SwarmState m3State, int resets) {
         host.scene
-                .engine(here)
-                .hears(Scene.report(2, second, null))
-                .hears(Scene.report(3, third, null))
-                .fact(new Question.Stalled(), Set.of(SECOND))
-                .fact(new Question.Connect(SECOND), true);
+                .engine(m1State)
+                .hears(Scene.report(2, m2State))
+                .hears(Scene.report(3, m3State))
+                .fact(new Question.Stalled(), Set.of(M2_ENDPOINT))
+                .fact(new Question.Connect(M2_ENDPOINT), true);
         assertThat(host.run(1).count(Action.RECONNECT)).isEqualTo(resets);
     }
 }

@@ -1,8 +1,18 @@
 package dev.holdfast.swarm.core.rules;
 
+import static dev.holdfast.swarm.core.NodeBuilder.downOutsideRaft;
+import static dev.holdfast.swarm.core.NodeBuilder.downWorker;
+import static dev.holdfast.swarm.core.NodeBuilder.leader;
+import static dev.holdfast.swarm.core.NodeBuilder.manager;
+import static dev.holdfast.swarm.core.NodeBuilder.outsideRaft;
+import static dev.holdfast.swarm.core.NodeBuilder.unreachable;
+import static dev.holdfast.swarm.core.NodeBuilder.worker;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
@@ -14,164 +24,185 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Readmission;
+import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
-import java.util.Set;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** The leader's side of a rejoin of host 3. */
+/**
+ * Tests the leader's side when host 3 leaves the Swarm and joins again: whether its request for readmission is
+ * granted, and when its old node entry m3 is demoted and removed. Expected plans are written as kind, target and
+ * reason, for example {@code demote m3 old-entry}.
+ */
 class OldEntriesTest {
-    private static final PeerRequest.Readmit ASKS = new PeerRequest.Readmit("m3", "proof");
+    private static final PeerRequest.Readmit READMIT_M3 = new PeerRequest.Readmit("m3", "proof");
+    private static final String NO_ACTION = "nothing-to-do as-it-should-be";
 
-    private static Scene scene(String nodes) {
+    private static Scene cluster(SwarmNode... nodes) {
         return Nodes.scene()
-                .hears(Scene.report(2, SwarmState.HAS_LEADER, null))
-                .hears(Scene.report(3, SwarmState.BROKEN, null))
-                .leader(Nodes.of(nodes));
+                .hears(Scene.report(2, SwarmState.HAS_LEADER))
+                .hears(Scene.report(3, SwarmState.BROKEN))
+                .leader(nodes);
     }
 
-    private static String plan(Scene scene) {
-        return Nodes.words(scene.plan(Rules.OLD_ENTRIES));
+    private static String plan(Scene builder) {
+        return Nodes.words(builder.plan(Rules.OLD_ENTRIES));
     }
 
-    private static String ask(Scene scene, String agent, PeerRequest.Readmit request) {
-        return switch (Admission.of(
-                scene.tell(new Observation.Requested(agent, request)).round().world(), request.formerNodeId())) {
+    /** Sends the request from agent a3, and returns the granted role or the reason for the refusal. */
+    private static String requestReadmission(Scene builder, PeerRequest.Readmit request) {
+        World world =
+                builder.tell(new Observation.Requested("a3", request)).round().world();
+        return switch (Admission.of(world, request.formerNodeId())) {
             case Admission.Granted granted -> granted.asManager() ? "manager" : "worker";
             case Admission.Refused refused -> refused.reason().label();
         };
     }
 
+    static Stream<Arguments> readmissions() {
+        return Stream.of(
+                arguments(List.of(leader(1), manager(2), outsideRaft(3)), "m3", "manager"),
+                arguments(List.of(leader(1), manager(2), unreachable(3), manager(4), manager(5)), "m3", "manager"),
+                arguments(List.of(leader(1), manager(2), downWorker(3)), "m3", "worker"),
+                arguments(List.of(leader(1), manager(2), manager(3)), "m3", "not-readmitted"),
+                arguments(List.of(leader(1), manager(2), unreachable(3)), "m2", "not-readmitted"),
+                arguments(List.of(leader(1), manager(2), unreachable(3)), "m9", "not-readmitted"),
+                arguments(List.of(leader(1), manager(2), unreachable(3)), "", "not-readmitted"));
+    }
+
     @ParameterizedTest
-    @CsvSource(textBlock = """
-            L1 M2 O3,       m3, manager
-            L1 M2 g3 M4 M5, m3, manager
-            L1 M2 w3,       m3, worker
-            L1 M2 M3,       m3, not-readmitted
-            L1 M2 g3,       m2, not-readmitted
-            L1 M2 g3,       m9, not-readmitted
-            L1 M2 g3,       '', not-readmitted
-            """)
-    void admitsOnlyANodeThatDroppedOut(String nodes, String node, String answer) {
-        Scene scene = scene(nodes);
-        assertThat(ask(scene, "a3", new PeerRequest.Readmit(node, "proof"))).isEqualTo(answer);
-        assertThat(plan(scene)).isEqualTo("nothing-to-do as-it-should-be");
+    @MethodSource("readmissions")
+    void readmitsOnlyNodeThatDroppedOut(List<SwarmNode> nodes, String formerNodeId, String expectedReply) {
+        Scene builder = cluster(nodes.toArray(SwarmNode[]::new));
+        assertThat(requestReadmission(builder, new PeerRequest.Readmit(formerNodeId, "proof")))
+                .isEqualTo(expectedReply);
+        assertThat(plan(builder)).isEqualTo(NO_ACTION);
     }
 
     @Test
-    void anOldLookAdmitsNobodyAndARemovedNodeKeepsItsRole() {
-        assertThat(Admission.of(scene("L1 o3").tick(Duration.ofMinutes(1)).world(), "m3"))
-                .isInstanceOf(Admission.Refused.class);
-        assertThat(ask(scene("L1 o3").leader(Nodes.of("L1")).restart(), "a3", ASKS))
-                .isEqualTo("manager");
-        assertThat(ask(
-                        scene("L1 M3")
-                                .leader(Nodes.of("L1 w3"))
-                                .leader(Nodes.of("L1"))
-                                .restart(),
-                        "a3",
-                        ASKS))
-                .isEqualTo("worker");
+    void refusesOnStaleDataAndRemembersRoleOfRemovedNode() {
+        Scene stale = cluster(leader(1), downOutsideRaft(3)).tick(Duration.ofMinutes(1));
+        assertThat(Admission.of(stale.world(), "m3")).isInstanceOf(Admission.Refused.class);
+
+        Scene removed = cluster(leader(1), downOutsideRaft(3)).leader(leader(1)).restart();
+        assertThat(requestReadmission(removed, READMIT_M3)).isEqualTo("manager");
+
+        Scene demotedAndRemoved = cluster(leader(1), manager(3))
+                .leader(leader(1), downWorker(3))
+                .leader(leader(1))
+                .restart();
+        assertThat(requestReadmission(demotedAndRemoved, READMIT_M3)).isEqualTo("worker");
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
+            # rejoin mode, heal mode, reply to the request, plan
             AUTO, GUARDED, change-under-way,  demote m3 rejoining
             AUTO, OBSERVE, would-lose-quorum, would-demote m3 rejoining
             OFF,  GUARDED, would-lose-quorum, nothing-to-do as-it-should-be
             """)
-    void ofThreeTheFormerEntryLeavesRaftFirstWhoeverDemotesIt(
-            RejoinMode rejoin, HealMode policy, String answer, String plan) {
-        Scene scene = scene("L1 M2 g3").rejoin(rejoin).policy(policy);
-        assertThat(ask(scene, "a3", ASKS)).isEqualTo(answer);
-        assertThat(plan(scene)).isEqualTo(plan);
-        scene.leader(Nodes.of("L1 M2 w3")).restart().pass(20);
-        assertThat(Readmission.standing(scene.world(), "m3").kind()).isEqualTo(PeerReply.NodeStatus.Kind.LIMBO);
-        assertThat(ask(scene, "a3", ASKS)).isEqualTo("manager");
+    void requiresDemotionBeforeReadmittingOneOfThreeManagers(
+            RejoinMode rejoin, HealMode mode, String expectedReply, String expectedPlan) {
+        Scene builder =
+                cluster(leader(1), manager(2), unreachable(3)).rejoin(rejoin).policy(mode);
+        assertThat(requestReadmission(builder, READMIT_M3)).isEqualTo(expectedReply);
+        assertThat(plan(builder)).isEqualTo(expectedPlan);
+        builder.leader(leader(1), manager(2), downWorker(3)).restart().pass(20);
+        assertThat(Readmission.standing(builder.world(), "m3").kind()).isEqualTo(PeerReply.NodeStatus.Kind.LIMBO);
+        assertThat(requestReadmission(builder, READMIT_M3)).isEqualTo("manager");
     }
 
     @Test
-    void aCrashDuringTheDemotionDoesNotMakeAWorkerOfIt() {
-        Scene scene = scene("L1 M2 g3");
-        ask(scene, "a3", ASKS);
-        scene.did((Plan.Act) scene.plan(Rules.OLD_ENTRIES), Result.UNKNOWN)
+    void readmitsAsManagerAfterCrashDuringDemotion() {
+        Scene builder = cluster(leader(1), manager(2), unreachable(3));
+        requestReadmission(builder, READMIT_M3);
+        builder.did((Plan.Act) builder.plan(Rules.OLD_ENTRIES), Result.UNKNOWN)
                 .restart()
-                .leader(Nodes.of("L1 M2 w3"));
-        assertThat(ask(scene.pass(700), "a3", ASKS)).isEqualTo("manager");
+                .leader(leader(1), manager(2), downWorker(3));
+        assertThat(requestReadmission(builder.pass(700), READMIT_M3)).isEqualTo("manager");
     }
 
     @Test
-    void aRequestThatIsNotRepeatedDemotesNobody() {
-        Scene scene = scene("L1 M2 g3");
-        ask(scene, "a3", ASKS);
-        assertThat(plan(scene.pass(15))).isEqualTo("nothing-to-do as-it-should-be");
+    void doesNotDemoteAfterRequestHasExpired() {
+        Scene builder = cluster(leader(1), manager(2), unreachable(3));
+        requestReadmission(builder, READMIT_M3);
+        assertThat(plan(builder.pass(15))).isEqualTo(NO_ACTION);
     }
 
     @Test
-    void aNodeWhoseIdAServiceNeedsDoesNotLeaveWhileItRuns() {
-        Scene scene = Nodes.runs(scene("L1 O3"), "m3", false, "node.id == m3");
-        assertThat(ask(scene, "a3", ASKS)).isEqualTo("not-readmitted");
-        assertThat(ask(scene.leader(Nodes.of("L1 o3")), "a3", ASKS)).isEqualTo("manager");
-    }
-
-    @Test
-    void itsDataIsPinnedFirst() {
-        Scene scene = Nodes.runs(scene("L1 O3"), "m3", true).pass(1);
-        assertThat(ask(scene, "a3", ASKS)).isEqualTo("change-under-way");
-        assertThat(scene.plan(Rules.PIN)).isInstanceOf(Plan.Act.class);
-        assertThat(ask(Nodes.runs(scene, "m3", true, "node.hostname==host3"), "a3", ASKS))
+    void refusesWhileRunningServiceIsConstrainedToNodeId() {
+        Scene builder = cluster(leader(1), outsideRaft(3));
+        Nodes.deploy(
+                builder, new ServiceBuilder("db").constraints("node.id == m3").build(), "m3");
+        assertThat(requestReadmission(builder, READMIT_M3)).isEqualTo("not-readmitted");
+        assertThat(requestReadmission(builder.leader(leader(1), downOutsideRaft(3)), READMIT_M3))
                 .isEqualTo("manager");
     }
 
-    private static SwarmNode successor(String... labels) {
-        return new SwarmNode(
-                "m9",
-                "host3",
-                "worker",
-                "active",
-                "ready",
-                "10.0.0.3",
-                12,
-                Set.of(labels),
-                null,
-                SwarmNode.Traits.NONE);
+    @Test
+    void pinsServiceWithLocalDataToHostBeforeReadmitting() {
+        Scene builder = cluster(leader(1), outsideRaft(3));
+        ServiceBuilder db = new ServiceBuilder("db").withLocalData();
+        Nodes.deploy(builder, db.build(), "m3");
+        builder.pass(1);
+        assertThat(requestReadmission(builder, READMIT_M3)).isEqualTo("change-under-way");
+        assertThat(builder.plan(Rules.PIN)).isInstanceOf(Plan.Act.class);
+        Nodes.deploy(builder, db.constraints("node.hostname==host3").build(), "m3");
+        assertThat(requestReadmission(builder, READMIT_M3)).isEqualTo("manager");
     }
 
-    private static Scene lists(Scene scene, String nodes, SwarmNode... more) {
-        return scene.master()
-                .leader(Stream.concat(Stream.of(Nodes.of(nodes)), Stream.of(more))
-                        .toArray(SwarmNode[]::new));
+    /** Returns the new entry of host 3 after its rejoin. */
+    private static SwarmNode successor(String... labels) {
+        return new NodeBuilder(3).id("m9").version(12).labels(labels).build();
+    }
+
+    private static Scene listNodesAsMaster(Scene builder, SwarmNode... nodes) {
+        return builder.master().leader(nodes);
+    }
+
+    static Stream<Arguments> cleanups() {
+        return Stream.of(
+                arguments(List.of(leader(1), manager(2), unreachable(3)), 29, NO_ACTION),
+                arguments(List.of(leader(1), manager(2), unreachable(3)), 30, "demote m3 old-entry"),
+                arguments(List.of(leader(1), manager(2), downWorker(3)), 30, "remove m3 old-entry"),
+                arguments(List.of(leader(1), manager(2), downOutsideRaft(3)), 30, "remove m3 old-entry"),
+                arguments(List.of(leader(1), manager(2), manager(3)), 600, NO_ACTION),
+                arguments(List.of(leader(1), manager(2), unreachable(4)), 600, NO_ACTION),
+                arguments(List.of(leader(1), manager(2), downWorker(4)), 600, NO_ACTION));
     }
 
     @ParameterizedTest
-    @CsvSource(textBlock = """
-            L1 M2 g3,  29, nothing-to-do as-it-should-be
-            L1 M2 g3,  30, demote m3 old-entry
-            L1 M2 w3,  30, remove m3 old-entry
-            L1 M2 o3,  30, remove m3 old-entry
-            L1 M2 M3, 600, nothing-to-do as-it-should-be
-            L1 M2 g4, 600, nothing-to-do as-it-should-be
-            L1 M2 w4, 600, nothing-to-do as-it-should-be
-            """)
-    void theOldEntryGoesOnceItIsDownAndTheNewOneIsReady(String nodes, int seconds, String plan) {
-        assertThat(plan(lists(scene(nodes), nodes, successor()).pass(seconds))).isEqualTo(plan);
+    @MethodSource("cleanups")
+    void cleansUpOldEntryOnceItIsDownAndSuccessorIsReady(List<SwarmNode> nodes, int seconds, String expectedPlan) {
+        Scene builder = cluster(nodes.toArray(SwarmNode[]::new));
+        listNodesAsMaster(
+                builder, Stream.concat(nodes.stream(), Stream.of(successor())).toArray(SwarmNode[]::new));
+        assertThat(plan(builder.pass(seconds))).isEqualTo(expectedPlan);
     }
 
     @Test
-    void twoHostsBehindOneNatAreNoOldAndNewEntry() {
-        Scene scene = lists(scene("L1"), "L1 W3", successor()).pass(600);
-        assertThat(plan(lists(scene, "L1 w3", successor()).pass(300))).isEqualTo("nothing-to-do as-it-should-be");
+    void doesNotMistakeTwoHostsBehindNatForRejoin() {
+        Scene builder = listNodesAsMaster(cluster(leader(1)), leader(1), worker(3), successor())
+                .pass(600);
+        assertThat(plan(listNodesAsMaster(builder, leader(1), downWorker(3), successor())
+                        .pass(300)))
+                .isEqualTo(NO_ACTION);
     }
 
     @Test
-    void anOldEntryStaysUntilTheNewOneHasItsLabels() {
-        SwarmNode old = Nodes.with(Scene.worker(3, false), "labels", Set.of("db", "ssd"));
-        Scene scene = lists(scene("L1"), "L1", old, successor("ssd")).pass(600);
-        assertThat(plan(scene)).isEqualTo("refuse labels-would-be-lost");
-        assertThat(scene.plan(Rules.OLD_ENTRIES).detail()).contains("docker node rm m3");
-        assertThat(plan(lists(scene, "L1", old, successor("db", "ssd")))).isEqualTo("remove m3 old-entry");
+    void keepsOldEntryUntilSuccessorHasItsLabels() {
+        SwarmNode old = new NodeBuilder(3).state("down").labels("db", "ssd").build();
+        Scene builder = listNodesAsMaster(cluster(leader(1)), leader(1), old, successor("ssd"))
+                .pass(600);
+        assertThat(plan(builder)).isEqualTo("refuse labels-would-be-lost");
+        assertThat(builder.plan(Rules.OLD_ENTRIES).detail()).contains("docker node rm m3");
+        assertThat(plan(listNodesAsMaster(builder, leader(1), old, successor("db", "ssd"))))
+                .isEqualTo("remove m3 old-entry");
     }
 
     @ParameterizedTest
@@ -183,13 +214,18 @@ class OldEntriesTest {
         "'', '', down, 700, false",
         "'', '', ready, 700, false"
     })
-    void anEntryOfANodeThatNeverCameGoes(String host, String address, String state, int seconds, boolean goes) {
-        Scene scene = lists(
-                scene("L1"),
-                "L1",
-                new SwarmNode(
-                        "m9", host, "manager", "active", state, address, 12, Set.of(), null, SwarmNode.Traits.NONE));
-        assertThat(plan(scene.pass(seconds)))
-                .isEqualTo(goes ? "remove m9 never-came" : "nothing-to-do as-it-should-be");
+    void removesBlankEntryOfIncompleteJoinAfterTenMinutes(
+            String host, String address, String state, int seconds, boolean removed) {
+        Scene builder = listNodesAsMaster(
+                cluster(leader(1)),
+                leader(1),
+                new NodeBuilder(9)
+                        .hostname(host)
+                        .address(address)
+                        .role("manager")
+                        .state(state)
+                        .version(12)
+                        .build());
+        assertThat(plan(builder.pass(seconds))).isEqualTo(removed ? "remove m9 never-came" : NO_ACTION);
     }
 }

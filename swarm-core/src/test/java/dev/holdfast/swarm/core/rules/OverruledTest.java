@@ -1,5 +1,9 @@
 package dev.holdfast.swarm.core.rules;
 
+import static dev.holdfast.swarm.core.NodeBuilder.leader;
+import static dev.holdfast.swarm.core.NodeBuilder.manager;
+import static dev.holdfast.swarm.core.NodeBuilder.outsideRaft;
+import static dev.holdfast.swarm.core.NodeBuilder.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
@@ -21,83 +25,96 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** m1 and m2 have lost m3. */
+/**
+ * Tests the warning after a working quorum was superseded. Managers m1 (this host) and m2 have lost contact with m3
+ * and keep their leader. If m3 meanwhile runs {@code docker swarm init --force-new-cluster} (a force) and then
+ * returns, Docker silently replaces their Raft state with that of m3, which drops their changes. An agent's epoch
+ * counts the forces in the history of its Raft state.
+ */
 class OverruledTest {
-    private static final List<DroppedChange> KEY =
+    private static final List<DroppedChange> DROPPED_SECRET =
             List.of(new DroppedChange(DroppedChange.Kind.SECRET, "key", DroppedChange.How.CREATED));
 
     private List<DroppedChange> dropped = List.of();
-    private final Scene scene = new Scene()
-            .sensor(question -> question instanceof Question.Dropped ? new ApiReply.Ok<>(dropped) : null)
-            .leader(Nodes.of("L1 M2 M3"))
+    private final Scene builder = new Scene()
+            .sensor(query -> query instanceof Question.Dropped ? new ApiReply.Ok<>(dropped) : null)
+            .leader(leader(1), manager(2), manager(3))
             .pass(60)
-            .leader(Nodes.of("L1 M2 g3"));
+            .leader(leader(1), manager(2), unreachable(3));
 
-    private static AgentReport forced(int n, Integer secondsAgo, long epoch) {
-        return Nodes.with(Nodes.sees("a" + n, n, "m3", epoch), "forces", new ForceNews(secondsAgo, null));
+    private static AgentReport reportOfForce(int hostNumber, Integer secondsAgo, long epoch) {
+        return Nodes.with(
+                Nodes.sees("a" + hostNumber, hostNumber, "m3", epoch), "forces", new ForceNews(secondsAgo, null));
     }
 
-    private static String told(Scene scene) {
-        return ManagerFindings.of(scene.pass(1).world()).stream()
+    private static String findingsText(Scene builder) {
+        return ManagerFindings.of(builder.pass(1).world()).stream()
                 .map(Finding::text)
                 .collect(Collectors.joining());
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            # led | then off | m3 forced ago | epoch | m2 forced ago | dropped
+            # The columns are the parameters below. An empty cell means that the manager never forced.
             100 | 0   | 40   | 1 |    | false | A living quorum was overruled: host3 .* No change of theirs is missing.
             100 | 0   | 40   | 1 |    | true  | A living quorum was overruled.* dropped: secret key .created..
             100 | 900 | 940  | 1 |    | false | A living quorum was overruled.*
             # This agent started after the force.
             100 | 0   | 200  | 1 |    | false | A living quorum was overruled.*
-            # The quorum was dead by then.
+            # The quorum no longer had a leader when m3 forced.
             100 | 900 | 500  | 1 |    | false | ''
             2   | 100 | 65   | 1 |    | false | ''
             100 | 900 | 500  | 1 |    | true  | host3 forced with an older copy.* secret key.*
-            # It was only away, or another one has healed.
+            # m3 did not force while it was away, or the latest force was made by m2.
             100 | 0   |      | 0 |    | false | ''
             100 | 0   | 9000 | 0 |    | false | ''
             100 | 900 | 9000 | 1 | 50 | false | ''
             """)
-    void afterTheReturn(int led, int off, Integer ago, long epoch, Integer other, boolean lost, String text) {
-        dropped = lost ? KEY : List.of();
-        scene.pass(led)
-                .tick(Duration.ofSeconds(off))
+    void reportsOnAllHostsWhetherQuorumWasSuperseded(
+            int secondsWithLeader,
+            int secondsPoweredOff,
+            Integer secondsSinceM3Forced,
+            long epoch,
+            Integer secondsSinceM2Forced,
+            boolean secretDropped,
+            String expectedPattern) {
+        dropped = secretDropped ? DROPPED_SECRET : List.of();
+        builder.pass(secondsWithLeader)
+                .tick(Duration.ofSeconds(secondsPoweredOff))
                 .restart()
-                .hears(forced(3, ago, epoch))
-                .hears(forced(2, other, epoch))
-                .leader(Nodes.of("M1 M2 L3"));
-        assertThat(told(scene)).matches(text);
-        assertThat(told(scene.restart().pass(60))).matches(text);
-        assertThat(scene.world().memory().absence().lost()).isEmpty();
-        Scene worker = new Scene().engine(SwarmState.WORKER).hears(OwnReport.of("a1", scene.world()));
-        assertThat(told(worker)).matches(text);
+                .hears(reportOfForce(3, secondsSinceM3Forced, epoch))
+                .hears(reportOfForce(2, secondsSinceM2Forced, epoch))
+                .leader(manager(1), manager(2), leader(3));
+        assertThat(findingsText(builder)).matches(expectedPattern);
+        assertThat(findingsText(builder.restart().pass(60))).matches(expectedPattern);
+        assertThat(builder.world().memory().absence().lost()).isEmpty();
+        Scene worker = new Scene().engine(SwarmState.WORKER).hears(OwnReport.of("a1", builder.world()));
+        assertThat(findingsText(worker)).matches(expectedPattern);
     }
 
     @Test
-    void aForceWithoutAnAgentShowsTooAndStaysUntilItIsDismissed() {
-        scene.pass(100).engine(SwarmState.WORKER).pass(20).restart().leader(Nodes.of("M1 O2 L3"));
-        assertThat(told(scene.pass(600))).startsWith("A living quorum was overruled");
-        scene.tell(new Observation.Requested("a2", new PeerRequest.Dismiss()));
-        assertThat(told(scene)).isEmpty();
-        assertThat(told(scene.restart())).isEmpty();
+    void detectsForceWithoutAgentReportAndWarnsUntilDismissed() {
+        builder.pass(100).engine(SwarmState.WORKER).pass(20).restart().leader(manager(1), outsideRaft(2), leader(3));
+        assertThat(findingsText(builder.pass(600))).startsWith("A living quorum was overruled");
+        builder.tell(new Observation.Requested("a2", new PeerRequest.Dismiss()));
+        assertThat(findingsText(builder)).isEmpty();
+        assertThat(findingsText(builder.restart())).isEmpty();
     }
 
     @Test
-    void itEndsWhenAllIsDeployedAgain() {
-        dropped = KEY;
-        scene.pass(100).leader(Nodes.of("M1 M2 L3")).pass(20).hears(forced(3, 60, 1));
-        assertThat(told(scene)).contains("secret key");
+    void clearsWarningOnceDroppedChangesAreRedeployed() {
+        dropped = DROPPED_SECRET;
+        builder.pass(100).leader(manager(1), manager(2), leader(3)).pass(20).hears(reportOfForce(3, 60, 1));
+        assertThat(findingsText(builder)).contains("secret key");
         dropped = List.of();
-        assertThat(told(scene)).isEmpty();
+        assertThat(findingsText(builder)).isEmpty();
     }
 
     @Test
-    void onlyTheForcedCopyIsComparedAlsoIfItsMakerIsAwayAgain() {
-        scene.pass(100).hears(forced(3, 40, 1)).leader(Nodes.of("L1 M2 M3"));
-        assertThat(told(scene)).isEmpty();
-        scene.engine(SwarmState.WORKER).silent("a3").pass(20).leader(Nodes.of("M1 L2 g3"));
-        assertThat(told(scene)).startsWith("A living quorum was overruled: host3");
+    void warnsOnlyAfterAdoptingForcedStateEvenIfForcingHostIsLostAgain() {
+        builder.pass(100).hears(reportOfForce(3, 40, 1)).leader(leader(1), manager(2), manager(3));
+        assertThat(findingsText(builder)).isEmpty();
+        builder.engine(SwarmState.WORKER).silent("a3").pass(20).leader(manager(1), leader(2), unreachable(3));
+        assertThat(findingsText(builder)).startsWith("A living quorum was overruled: host3");
     }
 }

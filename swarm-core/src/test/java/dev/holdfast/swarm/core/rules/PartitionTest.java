@@ -1,12 +1,18 @@
 package dev.holdfast.swarm.core.rules;
 
+import static dev.holdfast.swarm.core.NodeBuilder.downWorker;
+import static dev.holdfast.swarm.core.NodeBuilder.leader;
+import static dev.holdfast.swarm.core.NodeBuilder.manager;
+import static dev.holdfast.swarm.core.NodeBuilder.unreachable;
+import static dev.holdfast.swarm.core.NodeBuilder.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Reach;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -27,203 +33,220 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** On manager m1, which keeps its leader. Manager m2 is the one that may force. */
+/**
+ * Tests how {@link Partition} detects a <em>rival</em>: an unreachable manager that may have forced a new cluster on
+ * the other side of a network split. A manager forces only if it reaches all witnesses (outside hosts, by default
+ * the gateway), so it becomes a rival when it disappears together with the witnesses.
+ *
+ * <p>The agent under test runs on m1, which keeps its leader m3. Manager m2 is the potential rival. The fields
+ * describe the network as m1 observes it.
+ */
 class PartitionTest {
     private static final Witness GATEWAY = new Witness.Gateway();
     private static final Witness SWITCH = new Witness.Host(InetAddress.ofLiteral("10.0.0.9"));
 
-    private final Set<Witness> answering = new HashSet<>(Set.of(GATEWAY, SWITCH));
+    private final Set<Witness> reachableWitnesses = new HashSet<>(Set.of(GATEWAY, SWITCH));
     private List<Witness> witnesses = List.of(GATEWAY);
     private HealMode mode = HealMode.GUARDED;
-    private boolean portOpen = true;
-    private boolean hostAnswers;
-    private boolean followsLeader = true;
-    private boolean engineRuns = true;
-    private boolean isManager = true;
-    private String cluster = "c1";
-    private final Scene scene = Nodes.scene().sensor(question -> switch (question) {
+    private boolean m2PortOpen = true;
+    private boolean m2HostResponds;
+    private boolean m2FollowsLeader = true;
+    private boolean dockerRuns = true;
+    private boolean m2IsManager = true;
+    private String clusterId = "c1";
+    private final Scene builder = Nodes.scene().sensor(query -> switch (query) {
         case Question.AskWitness(Witness witness) ->
             new Witness.Answer(
-                    witness, answering.contains(witness) ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT, "");
-        case Question.Port(Endpoint manager) ->
-            portOpen || manager.host().equals("10.0.0.3") ? Reach.ANSWERS : hostAnswers ? Reach.HIDDEN : Reach.SILENT;
+                    witness,
+                    reachableWitnesses.contains(witness) ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT,
+                    "");
+        case Question.Port(Endpoint manager) -> probe(manager);
         default -> null;
     });
 
+    private Reach probe(Endpoint manager) {
+        boolean isM3 = manager.host().equals("10.0.0.3");
+        if (isM3 || m2PortOpen) {
+            return Reach.ANSWERS;
+        }
+        return m2HostResponds ? Reach.HIDDEN : Reach.SILENT;
+    }
+
+    private SwarmSnapshot snapshot() {
+        if (!dockerRuns) {
+            return new SnapshotBuilder(SwarmState.DOCKER_DOWN)
+                    .connectionFault(ConnectionFault.NOT_RUNNING)
+                    .build();
+        }
+        return SnapshotBuilder.withLeader(manager(1), leader(3), worker(4), entryOfM2())
+                .cluster(Nodes.with(Scene.CLUSTER, "id", clusterId))
+                .build();
+    }
+
+    private SwarmNode entryOfM2() {
+        if (!m2IsManager) {
+            return downWorker(2);
+        }
+        return m2FollowsLeader ? manager(2) : unreachable(2);
+    }
+
+    /** Applies the current field values, lets the time pass, and returns whether m1 then has a rival. */
     private boolean hasRivalAfter(int seconds) {
-        Settings old = scene.world().settings();
-        scene.tell(new Observation.Configured(
+        Settings old = builder.world().settings();
+        builder.tell(new Observation.Configured(
                 Nodes.with(old.swarm(), "heal", Nodes.with(old.heal(), "witnesses", witnesses))
                         .withMode(mode)));
-        SwarmSnapshot seen = new Scene()
-                .leader(Nodes.of("M1 L3 W4 " + (!isManager ? "w2" : followsLeader ? "M2" : "g2")))
-                .world()
-                .engine()
-                .snapshot();
-        scene.engine(
-                engineRuns
-                        ? Nodes.with(seen, "cluster", Nodes.with(Scene.CLUSTER, "id", cluster))
-                        : new SwarmSnapshot(
-                                SwarmState.DOCKER_DOWN,
-                                "",
-                                ConnectionFault.NOT_RUNNING,
-                                "",
-                                "",
-                                List.of(),
-                                List.of(),
-                                null,
-                                0,
-                                EngineFault.NONE,
-                                SwarmSnapshot.LocalState.OTHER));
+        builder.engine(snapshot());
         for (int i = 0; i < seconds; i++) {
-            scene.tick(Duration.ofSeconds(1)).round();
+            builder.tick(Duration.ofSeconds(1)).round();
         }
-        return Partition.hasRival(scene.world());
+        return Partition.hasRival(builder.world());
     }
 
     @Test
-    void withARivalTheManagersWarnAndReplaceNobody() {
-        split();
-        assertThat(ManagerFindings.of(scene.master().world())).isEmpty();
+    void warnsThatChangesMayBeDroppedWhileRivalExists() {
+        splitNetwork();
+        assertThat(ManagerFindings.of(builder.master().world())).isEmpty();
         assertThat(hasRivalAfter(400)).isTrue();
-        assertThat(ManagerFindings.of(scene.world()))
+        assertThat(ManagerFindings.of(builder.world()))
                 .extracting(Finding::code)
                 .containsExactly(Code.CHANGES_MAY_BE_DROPPED);
     }
 
-    private void split() {
+    /** Runs the healthy cluster briefly, and then cuts m1 off from the gateway and from m2. */
+    private void splitNetwork() {
         assertThat(hasRivalAfter(2)).isFalse();
-        answering.remove(GATEWAY);
-        portOpen = false;
-        followsLeader = false;
+        reachableWitnesses.remove(GATEWAY);
+        m2PortOpen = false;
+        m2FollowsLeader = false;
     }
 
     @Test
-    void aManagerThatIsLostWithTheWitnessIsARivalUntilItFollowsTheLeader() {
-        split();
+    void treatsManagerLostWithWitnessAsRivalUntilItFollowsLeader() {
+        splitNetwork();
         assertThat(hasRivalAfter(8)).isFalse();
         assertThat(hasRivalAfter(1)).isTrue();
-        answering.add(GATEWAY);
-        portOpen = true;
-        assertThat(hasRivalAfter(600)).as("it may lead a copy of its own").isTrue();
-        followsLeader = true;
+        reachableWitnesses.add(GATEWAY);
+        m2PortOpen = true;
+        assertThat(hasRivalAfter(600)).as("m2 may lead its own cluster").isTrue();
+        m2FollowsLeader = true;
         assertThat(hasRivalAfter(1)).isFalse();
     }
 
     @Test
-    void aManagerThatStaysSilentAfterTheWitnessIsBackIsOff() {
-        split();
+    void dropsRivalThatStaysUnreachableAfterWitnessReturns() {
+        splitNetwork();
         assertThat(hasRivalAfter(600)).isTrue();
-        answering.add(GATEWAY);
+        reachableWitnesses.add(GATEWAY);
         assertThat(hasRivalAfter(29)).isTrue();
         assertThat(hasRivalAfter(1)).isFalse();
     }
 
     /** With 70 % loss each way, few connections succeed. */
     @Test
-    void aManagerBehindALossyLinkIsNotTakenForOff() {
-        split();
+    void keepsRivalBehindLossyLink() {
+        splitNetwork();
         assertThat(hasRivalAfter(600)).isTrue();
-        answering.add(GATEWAY);
-        hostAnswers = true;
-        assertThat(hasRivalAfter(600)).as("its host answers").isTrue();
-        hostAnswers = false;
+        reachableWitnesses.add(GATEWAY);
+        m2HostResponds = true;
+        assertThat(hasRivalAfter(600)).as("the host of m2 responds").isTrue();
+        m2HostResponds = false;
         assertThat(hasRivalAfter(119)).isTrue();
         assertThat(hasRivalAfter(1)).isFalse();
     }
 
     @Test
-    void aManagerThatReturnsWithoutTheWitnessIsNoRival() {
-        split();
+    void dropsRivalThatReturnsBeforeWitness() {
+        splitNetwork();
         assertThat(hasRivalAfter(60)).isTrue();
-        portOpen = true;
-        followsLeader = true;
+        m2PortOpen = true;
+        m2FollowsLeader = true;
         assertThat(hasRivalAfter(1)).isFalse();
     }
 
     @Test
-    void aLostWitnessAloneChangesNothing() {
-        split();
-        portOpen = true;
-        followsLeader = true;
+    void findsNoRivalIfOnlyWitnessIsLost() {
+        splitNetwork();
+        m2PortOpen = true;
+        m2FollowsLeader = true;
         assertThat(hasRivalAfter(600)).isFalse();
     }
 
     @Test
-    void oneWitnessOnThisSideIsEnough() {
+    void findsNoRivalWhileOneWitnessIsReachable() {
         witnesses = List.of(GATEWAY, SWITCH);
-        split();
+        splitNetwork();
         assertThat(hasRivalAfter(600)).isFalse();
     }
 
     @Test
-    void aWitnessThatHasNeverAnsweredIsNotMissed() {
-        answering.clear();
-        split();
+    void ignoresWitnessThatNeverResponded() {
+        reachableWitnesses.clear();
+        splitNetwork();
         assertThat(hasRivalAfter(600)).isFalse();
     }
 
     @ParameterizedTest
     @EnumSource(names = "GUARDED", mode = EnumSource.Mode.EXCLUDE)
-    void anotherPolicyPreventsItButDoesNotEndIt(HealMode other) {
-        split();
-        mode = other;
+    void detectsRivalOnlyInGuardedModeButKeepsItInAnyMode(HealMode otherMode) {
+        splitNetwork();
+        mode = otherMode;
         assertThat(hasRivalAfter(60)).isFalse();
         mode = HealMode.GUARDED;
         assertThat(hasRivalAfter(60)).isTrue();
-        mode = other;
+        mode = otherMode;
         assertThat(hasRivalAfter(60)).isTrue();
     }
 
     @Test
-    void aWitnessThatIsAddedDuringTheSplitProvesNothing() {
-        split();
+    void ignoresWitnessAddedDuringSplit() {
+        splitNetwork();
         assertThat(hasRivalAfter(60)).isTrue();
         witnesses = List.of(GATEWAY, SWITCH);
         assertThat(hasRivalAfter(600)).isTrue();
-        answering.add(GATEWAY);
+        reachableWitnesses.add(GATEWAY);
         assertThat(hasRivalAfter(30)).isFalse();
     }
 
-    /** The probe can't tell then that the witness is on another network than the Swarm. */
+    /** Without the node's address, the probe cannot verify that the witness is on the Swarm's network. */
     @Test
-    void anAnswerBeforeTheNodesAddressIsKnownProvesNothing() {
-        engineRuns = false;
-        split();
-        engineRuns = true;
+    void ignoresWitnessReplyBeforeNodeAddressIsKnown() {
+        dockerRuns = false;
+        splitNetwork();
+        dockerRuns = true;
         assertThat(hasRivalAfter(600)).isFalse();
     }
 
     @Test
-    void aHostThatStartsDuringASplitKnowsItBeforeItsEngineAnswers() {
-        split();
-        engineRuns = false;
-        scene.restart();
+    void detectsRivalAtStartupBeforeDockerResponds() {
+        splitNetwork();
+        dockerRuns = false;
+        builder.restart();
         assertThat(hasRivalAfter(1)).isTrue();
     }
 
     @Test
-    void aNodeThatIsNoManagerAnyMoreIsNoRival() {
-        split();
+    void dropsRivalThatWasDemoted() {
+        splitNetwork();
         assertThat(hasRivalAfter(60)).isTrue();
-        isManager = false;
+        m2IsManager = false;
         assertThat(hasRivalAfter(1)).isFalse();
     }
 
     @Test
-    void aRivalOfAnotherSwarmIsForgotten() {
-        split();
+    void dropsRivalWhenClusterIdChanges() {
+        splitNetwork();
         assertThat(hasRivalAfter(60)).isTrue();
-        cluster = "new";
+        clusterId = "new";
         assertThat(hasRivalAfter(1)).isFalse();
     }
 
     @Test
-    void aRestartForgetsNeitherTheWitnessNorTheRival() {
-        split();
-        scene.restart();
+    void remembersWitnessAndRivalAcrossAgentRestart() {
+        splitNetwork();
+        builder.restart();
         assertThat(hasRivalAfter(9)).isTrue();
-        scene.restart();
+        builder.restart();
         assertThat(hasRivalAfter(0)).isTrue();
         assertThat(hasRivalAfter(600)).isTrue();
     }

@@ -1,17 +1,21 @@
 package dev.holdfast.swarm.core.rules;
 
+import static dev.holdfast.swarm.core.NodeBuilder.leader;
+import static dev.holdfast.swarm.core.NodeBuilder.manager;
+import static dev.holdfast.swarm.core.NodeBuilder.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Attachment;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmObjects;
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
@@ -25,6 +29,7 @@ import dev.holdfast.swarm.core.plan.Call;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.History;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Question;
 import dev.holdfast.swarm.core.world.Storage;
@@ -38,80 +43,99 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Which node leaves and joins again, and which is left alone. This node is m1, and a2 sees a leader. */
+/**
+ * Tests when a manager that has dropped out of its Swarm leaves and joins again, and when it is left alone. The
+ * agent under test runs on m1. Agent a2 has a leader and reports how that leader lists m1; {@code LIMBO} means a
+ * manager by role that is not a Raft member.
+ *
+ * <p>An epoch counts the runs of {@code docker swarm init --force-new-cluster}, and a fork is a Raft state that
+ * lives on beside the forced one. Expected plans are written as kind, optional target and reason, for example {@code
+ * wait grace}.
+ */
 class RejoinTest {
-    private static final SwarmObjects NOTHING = new SwarmObjects(List.of());
-    private static final SwarmObjects WEB =
+    private static final SwarmObjects NO_OBJECTS = new SwarmObjects(List.of());
+    private static final SwarmObjects WEB_SERVICE =
             new SwarmObjects(List.of(new SwarmObjects.Item("service", "s1", "web", "")));
 
-    private final List<Question.WayBack> asked = new ArrayList<>();
-    private Optional<Plan> wayBack = Optional.empty();
-    private final Scene scene = Nodes.scene()
+    private final List<Question.WayBack> readmissionRequests = new ArrayList<>();
+    private Optional<Plan> readmissionRefusal = Optional.empty();
+    private final Scene builder = Nodes.scene()
             .fact(new Question.Setup(), new ApiReply.Ok<>(NodeSetup.DEFAULTS))
             .fact(new Question.NewAddress("10.0.0.1"), Optional.empty())
-            .fact(new Question.Inventory(), new ApiReply.Ok<>(NOTHING))
-            .fact(new Question.Ask("a2", new PeerRequest.Inventory()), new PeerReply.Inventory("cluster", NOTHING))
-            .sensor(question -> question instanceof Question.WayBack way && asked.add(way) ? wayBack : null);
+            .fact(new Question.Inventory(), new ApiReply.Ok<>(NO_OBJECTS))
+            .fact(new Question.Ask("a2", new PeerRequest.Inventory()), new PeerReply.Inventory("cluster", NO_OBJECTS))
+            .sensor(this::answerReadmission);
 
-    private void given(SwarmState state, Kind kind, long mine, long theirs) {
-        scene.hears(Nodes.sees("a2", 2, "m2", mine)).leader(Nodes.of("M1 L2")).pass(2);
-        assertThat(scene.world().memory().roles().own().epoch()).isEqualTo(mine);
-        scene.hears(Nodes.sees("a2", 2, "m2", theirs));
-        says("a2", kind, false);
+    private Object answerReadmission(Question<?> query) {
+        if (query instanceof Question.WayBack request) {
+            readmissionRequests.add(request);
+            return readmissionRefusal;
+        }
+        return null;
+    }
+
+    private void givenNode(SwarmState state, Kind status) {
+        givenNode(state, status, 0, 0);
+    }
+
+    /** Starts m1 as a healthy manager, and then puts it into the given state. With a leader, m1 leads its own fork. */
+    private void givenNode(SwarmState state, Kind status, long ownEpoch, long peerEpoch) {
+        builder.hears(Nodes.sees("a2", 2, "m2", ownEpoch))
+                .leader(manager(1), leader(2))
+                .pass(2);
+        assertThat(builder.world().memory().roles().own().epoch()).isEqualTo(ownEpoch);
+        builder.hears(Nodes.sees("a2", 2, "m2", peerEpoch));
+        stubStatus("a2", status);
         if (state == SwarmState.HAS_LEADER) {
-            scene.leader(Nodes.of("L1"));
+            builder.leader(leader(1));
         } else {
-            scene.engine(state);
+            builder.engine(state);
         }
     }
 
-    private void says(String agent, Kind kind, boolean demoted) {
-        scene.fact(
-                new Question.Ask(agent, new PeerRequest.Standing("m1")),
-                kind == null
-                        ? new PeerReply.NoAnswer("")
-                        : new PeerReply.Standing("cluster", new NodeStatus(kind, demoted)));
+    /** Sets how the agent's leader lists m1. A null status, from an empty table cell, means that no reply arrives. */
+    private void stubStatus(String agent, Kind status) {
+        if (status == null) {
+            stubReply(agent, new PeerReply.NoAnswer(""));
+        } else {
+            stubReply(agent, new PeerReply.Standing("cluster", new NodeStatus(status, /* demoted= */ false)));
+        }
     }
 
-    private void engine(SwarmState state, String nodeId) {
-        scene.engine(new SwarmSnapshot(
-                state,
-                "",
-                null,
-                nodeId,
-                "",
-                List.of(),
-                List.of(),
-                null,
-                0,
-                EngineFault.NONE,
-                SwarmSnapshot.LocalState.OTHER));
+    private void stubReply(String agent, PeerReply reply) {
+        builder.fact(new Question.Ask(agent, new PeerRequest.Standing("m1")), reply);
     }
 
-    private void engineWith(String component, Object value) {
-        scene.engine(Nodes.with(scene.world().engine().snapshot(), component, value));
+    private void setDockerState(SwarmState state, String nodeId) {
+        builder.engine(new SnapshotBuilder(state).nodeId(nodeId).build());
     }
 
-    private String after(int seconds) {
-        return Nodes.words(scene.pass(seconds).plan(Rules.REJOIN));
+    private void setDockerStateWithoutNodeId(SwarmState state) {
+        builder.engine(new SnapshotBuilder(state).build());
     }
 
-    private Call does(String plan, Result result) {
-        assertThat(after(0)).isEqualTo(plan);
-        Plan.Act act = (Plan.Act) scene.plan(Rules.REJOIN);
-        scene.did(act, result);
+    private String planAfterSeconds(int seconds) {
+        return Nodes.words(builder.pass(seconds).plan(Rules.REJOIN));
+    }
+
+    /** Asserts the current plan, records its action with the given result, and returns the operation. */
+    private Call execute(String expectedPlan, Result result) {
+        assertThat(planAfterSeconds(0)).isEqualTo(expectedPlan);
+        Plan.Act act = (Plan.Act) builder.plan(Rules.REJOIN);
+        builder.did(act, result);
         return act.call();
     }
 
-    private void leaves(Result result) {
-        given(SwarmState.WORKER, Kind.LIMBO, 0, 1);
-        scene.pass(120);
-        does("leave limbo", result);
-        engine(SwarmState.INACTIVE, "");
+    private void leaveSwarm(Result result) {
+        givenNode(SwarmState.WORKER, Kind.LIMBO, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
+        builder.pass(120);
+        execute("leave limbo", result);
+        setDockerStateWithoutNodeId(SwarmState.INACTIVE);
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
+            # state of m1, status according to a2 (empty = no reply), epoch of m1, epoch of a2, plan
             WORKER,      LIMBO,       0, 0, leave limbo
             WORKER,      ABSENT,      0, 0, nothing-to-do on-purpose
             WORKER,      ABSENT,      0, 1, leave evicted
@@ -141,43 +165,45 @@ class RejoinTest {
             DOCKER_DOWN, ABSENT,      0, 0, nothing-to-do engine-not-ready
             STARTING,    ABSENT,      0, 0, nothing-to-do engine-not-ready
             """)
-    void afterTwoMinutesAndNotBefore(SwarmState state, Kind kind, long mine, long theirs, String plan) {
-        given(state, kind, mine, theirs);
-        assertThat(after(119)).isEqualTo(plan.startsWith("leave") ? "wait grace" : plan);
-        assertThat(asked).isEmpty();
-        assertThat(after(1)).isEqualTo(plan);
+    void leavesOnlyIfDroppedOutAndOnlyAfterGracePeriod(
+            SwarmState state, Kind status, long ownEpoch, long peerEpoch, String expectedPlan) {
+        givenNode(state, status, ownEpoch, peerEpoch);
+        assertThat(planAfterSeconds(119)).isEqualTo(expectedPlan.startsWith("leave") ? "wait grace" : expectedPlan);
+        assertThat(readmissionRequests).isEmpty();
+        assertThat(planAfterSeconds(1)).isEqualTo(expectedPlan);
     }
 
     @ParameterizedTest
     @EnumSource(SwarmState.class)
-    void oneThatWasDemotedNeverLeaves(SwarmState state) {
-        given(SwarmState.WORKER, Kind.WORKER, 0, 0);
-        scene.pass(1).restart().engine(state);
-        for (Kind kind : Kind.values()) {
-            says("a2", kind, false);
-            assertThat(after(121)).doesNotStartWith("leave");
+    void neverLeavesAfterDemotion(SwarmState state) {
+        givenNode(SwarmState.WORKER, Kind.WORKER);
+        builder.pass(1).restart().engine(state);
+        for (Kind status : Kind.values()) {
+            stubStatus("a2", status);
+            assertThat(planAfterSeconds(121)).doesNotStartWith("leave");
         }
     }
 
     @ParameterizedTest
     @CsvSource({"WORKER, 1", "BROKEN, 1", "NO_LEADER, 0"})
-    void oneThatWasDemotedAndRemovedStaysOut(SwarmState state, long theirs) {
-        given(state, null, 0, theirs);
-        says("a2", Kind.ABSENT, true);
-        assertThat(after(121)).startsWith("nothing-to-do");
+    void staysOutAfterDemotionAndRemoval(SwarmState state, long peerEpoch) {
+        givenNode(state, null, 0, peerEpoch);
+        stubReply("a2", new PeerReply.Standing("cluster", new NodeStatus(Kind.ABSENT, /* demoted= */ true)));
+        assertThat(planAfterSeconds(121)).startsWith("nothing-to-do");
     }
 
     @Test
-    void withoutAChannelOrAnotherAgentNobodyLeaves() {
-        scene.leader(Nodes.of("M1 L2")).engine(SwarmState.WORKER);
-        assertThat(after(121)).isEqualTo("refuse peer-channel-missing");
-        given(SwarmState.WORKER, Kind.LIMBO, 0, 0);
-        scene.silent("a2");
-        assertThat(after(121)).isEqualTo("refuse no-survivor");
+    void refusesWithoutPeerChannelOrOtherAgent() {
+        builder.leader(manager(1), leader(2)).engine(SwarmState.WORKER);
+        assertThat(planAfterSeconds(121)).isEqualTo("refuse peer-channel-missing");
+        givenNode(SwarmState.WORKER, Kind.LIMBO);
+        builder.silent("a2");
+        assertThat(planAfterSeconds(121)).isEqualTo("refuse no-survivor");
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
+            # status according to a2 (empty = no reply), fault, seconds, plan
             UNREACHABLE, NONE,                120, leave error
             LIMBO,       NONE,                120, leave error
             REACHABLE,   NONE,                120, nothing-to-do leader-reaches-it
@@ -188,15 +214,16 @@ class RejoinTest {
             UNREACHABLE, CERTIFICATE_EXPIRED,  30, leave error
             UNREACHABLE, CLOCK_WRONG,         120, refuse clock-wrong
             """)
-    void anEngineInErrorWithoutAnId(Kind kind, EngineFault fault, int seconds, String plan) {
-        given(SwarmState.BROKEN, kind, 0, 0);
-        engine(SwarmState.BROKEN, "");
-        engineWith("engineFault", fault);
-        assertThat(after(seconds)).isEqualTo(plan);
+    void decidesByFaultIfBrokenDockerHasNoNodeId(Kind status, EngineFault fault, int seconds, String expectedPlan) {
+        givenNode(SwarmState.BROKEN, status);
+        setDockerStateWithoutNodeId(SwarmState.BROKEN);
+        builder.engine(new SnapshotBuilder(SwarmState.BROKEN).dockerFault(fault).build());
+        assertThat(planAfterSeconds(seconds)).isEqualTo(expectedPlan);
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
+            # state of m1, epoch of m1, epoch of a2, status according to a2, seconds, plan
             NO_LEADER, 0, 0, UNREACHABLE, 299, wait grace
             NO_LEADER, 0, 0, UNREACHABLE, 300, leave address-changed
             NO_LEADER, 0, 0, LIMBO,       300, leave address-changed
@@ -206,19 +233,19 @@ class RejoinTest {
             NO_LEADER, 0, 1, UNREACHABLE, 300, refuse inventory-unknown
             BROKEN,    0, 0, UNREACHABLE, 120, leave error
             """)
-    void aHostWithANewAddressComesBackWithIt(
-            SwarmState state, long mine, long theirs, Kind kind, int seconds, String plan) {
-        InetAddress moved = InetAddress.ofLiteral("10.0.0.98");
-        given(state, kind, mine, theirs);
-        scene.fact(new Question.Addresses(), Set.of(moved))
-                .fact(new Question.NewAddress("10.0.0.1"), Optional.of(moved));
-        assertThat(after(seconds)).isEqualTo(plan);
-        if (plan.startsWith("leave")) {
-            assertThat(asked.getFirst().reachFirst()).containsExactly(new Endpoint("10.0.0.2", 2377));
-            does(plan, Result.SUCCESS);
-            engine(SwarmState.INACTIVE, "");
-            assertThat(((Call.Join) does("join rejoining", Result.SUCCESS)).advertise())
-                    .isEqualTo(moved);
+    void rejoinsWithNewAddress(
+            SwarmState state, long ownEpoch, long peerEpoch, Kind status, int seconds, String expectedPlan) {
+        InetAddress newAddress = InetAddress.ofLiteral("10.0.0.98");
+        givenNode(state, status, ownEpoch, peerEpoch);
+        builder.fact(new Question.Addresses(), Set.of(newAddress))
+                .fact(new Question.NewAddress("10.0.0.1"), Optional.of(newAddress));
+        assertThat(planAfterSeconds(seconds)).isEqualTo(expectedPlan);
+        if (expectedPlan.startsWith("leave")) {
+            assertThat(readmissionRequests.getFirst().reachFirst()).containsExactly(new Endpoint("10.0.0.2", 2377));
+            execute(expectedPlan, Result.SUCCESS);
+            setDockerStateWithoutNodeId(SwarmState.INACTIVE);
+            assertThat(((Call.Join) execute("join rejoining", Result.SUCCESS)).advertise())
+                    .isEqualTo(newAddress);
         }
     }
 
@@ -228,22 +255,22 @@ class RejoinTest {
         "NO_LEADER, UNREACHABLE, inventory-unknown",
         "ELECTING, ABSENT, inventory-unknown"
     })
-    void aForkThatMayHoldSomethingIsKeptUnlessToldOtherwise(SwarmState state, Kind kind, String reason) {
-        given(state, kind, 0, 1);
-        scene.fact(new Question.Inventory(), new ApiReply.Ok<>(WEB));
-        assertThat(after(120)).isEqualTo("refuse " + reason);
-        scene.fact(new Question.Inventory(), new ApiReply.Refused<>(503, ""));
-        assertThat(after(120)).isEqualTo("refuse inventory-unknown");
-        scene.rejoin(RejoinMode.FORCE);
-        assertThat(after(120)).isEqualTo("leave stale-fork");
+    void keepsForkThatMayHoldUniqueObjectsUnlessRejoinModeIsForce(SwarmState state, Kind status, String reason) {
+        givenNode(state, status, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
+        builder.fact(new Question.Inventory(), new ApiReply.Ok<>(WEB_SERVICE));
+        assertThat(planAfterSeconds(120)).isEqualTo("refuse " + reason);
+        builder.fact(new Question.Inventory(), new ApiReply.Refused<>(503, ""));
+        assertThat(planAfterSeconds(120)).isEqualTo("refuse inventory-unknown");
+        builder.rejoin(RejoinMode.FORCE);
+        assertThat(planAfterSeconds(120)).isEqualTo("leave stale-fork");
     }
 
     @Test
-    void aForkThatLosesItsLeaderWaitsAnew() {
-        given(SwarmState.HAS_LEADER, Kind.LIMBO, 0, 1);
-        scene.rejoin(RejoinMode.FORCE);
-        scene.pass(200).engine(SwarmState.ELECTING);
-        assertThat(after(119)).isEqualTo("wait grace");
+    void restartsGracePeriodWhenForkLosesLeader() {
+        givenNode(SwarmState.HAS_LEADER, Kind.LIMBO, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
+        builder.rejoin(RejoinMode.FORCE);
+        builder.pass(200).engine(SwarmState.ELECTING);
+        assertThat(planAfterSeconds(119)).isEqualTo("wait grace");
     }
 
     @ParameterizedTest
@@ -255,35 +282,35 @@ class RejoinTest {
         "1, m0, true, UNREACHABLE, false",
         "0, m0, true, LIMBO, false"
     })
-    void ofTwoForksOfEqualAgeOneYields(long epoch, String leader, boolean shared, Kind kind, boolean yields) {
-        given(SwarmState.HAS_LEADER, kind, epoch, epoch);
-        scene.hears(Nodes.sees("a2", 2, leader, epoch));
-        if (shared) {
-            scene.hears(Nodes.sees("a4", 4, leader, epoch));
+    void breaksTieBetweenForksWithEqualEpoch(
+            long epoch, String otherLeaderId, boolean otherHasSeveralManagers, Kind status, boolean leaves) {
+        givenNode(SwarmState.HAS_LEADER, status, epoch, epoch);
+        builder.hears(Nodes.sees("a2", 2, otherLeaderId, epoch));
+        if (otherHasSeveralManagers) {
+            builder.hears(Nodes.sees("a4", 4, otherLeaderId, epoch));
         }
-        assertThat(after(120)).isEqualTo(yields ? "leave second-fork" : "refuse forks-of-equal-age");
-        scene.rejoin(RejoinMode.FORCE);
-        scene.fact(new Question.Inventory(), new ApiReply.Ok<>(WEB));
-        assertThat(after(120)).isEqualTo("refuse forks-of-equal-age");
-        scene.fact(new Question.Inventory(), new ApiReply.Ok<>(NOTHING)).leader(Nodes.of("L1 M3"));
-        assertThat(after(120)).isEqualTo("refuse forks-of-equal-age");
+        assertThat(planAfterSeconds(120)).isEqualTo(leaves ? "leave second-fork" : "refuse forks-of-equal-age");
+        builder.rejoin(RejoinMode.FORCE);
+        builder.fact(new Question.Inventory(), new ApiReply.Ok<>(WEB_SERVICE));
+        assertThat(planAfterSeconds(120)).isEqualTo("refuse forks-of-equal-age");
+        builder.fact(new Question.Inventory(), new ApiReply.Ok<>(NO_OBJECTS)).leader(leader(1), manager(3));
+        assertThat(planAfterSeconds(120)).isEqualTo("refuse forks-of-equal-age");
     }
 
     @Test
-    void aQuorumIsKeptAlsoWhenItsOtherManagersHaveJustGone() {
-        given(SwarmState.HAS_LEADER, Kind.LIMBO, 0, 9);
-        for (String nodes : List.of("L1 M3 M4", "L1 g3 g4")) {
-            scene.leader(Nodes.of(nodes));
-            assertThat(after(200)).isEqualTo("refuse fork-is-a-quorum");
-        }
-        scene.leader(Nodes.of("L1"));
-        assertThat(after(119)).isEqualTo("wait grace");
+    void keepsForkWithSeveralManagersEvenIfTheyAreUnreachable() {
+        givenNode(SwarmState.HAS_LEADER, Kind.LIMBO, /* ownEpoch= */ 0, /* peerEpoch= */ 9);
+        builder.leader(leader(1), manager(3), manager(4));
+        assertThat(planAfterSeconds(200)).isEqualTo("refuse fork-is-a-quorum");
+        builder.leader(leader(1), unreachable(3), unreachable(4));
+        assertThat(planAfterSeconds(200)).isEqualTo("refuse fork-is-a-quorum");
+        builder.leader(leader(1));
+        assertThat(planAfterSeconds(119)).isEqualTo("wait grace");
     }
 
     @ParameterizedTest
     @EnumSource(
             names = {
-                "LIMBO",
                 "REJOIN_OFF",
                 "LIMIT_REACHED",
                 "STATE_NOT_SAVED",
@@ -292,54 +319,65 @@ class RejoinTest {
                 "AUTHORITY_UNKNOWN",
                 "CALL_FAILED"
             })
-    void aHostThatWouldNotLeaveAsksForNoTokenAndSoCausesNoDemotion(Reason reason) {
-        given(SwarmState.WORKER, Kind.LIMBO, 0, 0);
+    void doesNotRequestReadmissionIfLeaveIsBlocked(Reason reason) {
+        givenNode(SwarmState.WORKER, Kind.LIMBO);
         switch (reason) {
-            case LIMBO -> scene.policy(HealMode.OBSERVE);
-            case REJOIN_OFF -> scene.rejoin(RejoinMode.OFF);
+            case REJOIN_OFF -> builder.rejoin(RejoinMode.OFF);
             case LIMIT_REACHED -> {
                 for (int i = 0; i < 3; i++) {
-                    scene.did(
+                    builder.did(
                             new Plan.Act(new Call.Leave(OwnNode.NONE, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""),
                             Result.SUCCESS);
                 }
-                scene.did(new Plan.Act(new Call.EndRejoin(), Reason.REJOINING, ""), Result.SUCCESS)
+                builder.did(new Plan.Act(new Call.EndRejoin(), Reason.REJOINING, ""), Result.SUCCESS)
                         .restart();
             }
-            case STATE_NOT_SAVED -> scene.fact(new Question.Disk(), new Storage(Storage.State.UNUSABLE, ""));
-            case ADVERTISE_ADDRESS_UNKNOWN -> scene.fact(new Question.Addresses(), Set.of());
+            case STATE_NOT_SAVED -> builder.fact(new Question.Disk(), new Storage(Storage.State.UNUSABLE, ""));
+            case ADVERTISE_ADDRESS_UNKNOWN -> builder.fact(new Question.Addresses(), Set.of());
             case LIVE_RESTORE ->
-                scene.fact(
+                builder.fact(
                         new Question.Poll(),
-                        Nodes.with(scene.world().engine().poll().value(), "liveRestore", true));
+                        Nodes.with(builder.world().engine().poll().value(), "liveRestore", true));
             case AUTHORITY_UNKNOWN -> {
-                scene.leader(Nodes.of("M1 L2"));
-                engineWith("cluster", Nodes.with(Scene.CLUSTER, "trustRoot", null));
-                scene.engine(SwarmState.WORKER);
+                builder.leader(manager(1), leader(2));
+                ClusterFacts withoutCa = Nodes.with(Scene.CLUSTER, "trustRoot", null);
+                builder.engine(SnapshotBuilder.withLeader(manager(1), leader(2))
+                        .cluster(withoutCa)
+                        .build());
+                builder.engine(SwarmState.WORKER);
             }
-            default -> scene.fact(new Question.Setup(), new ApiReply.Refused<>(500, ""));
+            case CALL_FAILED -> builder.fact(new Question.Setup(), new ApiReply.Refused<>(500, ""));
+            default -> throw new IllegalArgumentException(reason.name());
         }
-        assertThat(after(200)).isEqualTo((reason == Reason.LIMBO ? "would-leave " : "refuse ") + reason.label());
-        assertThat(asked).isEmpty();
+        assertThat(planAfterSeconds(200)).isEqualTo("refuse " + reason.label());
+        assertThat(readmissionRequests).isEmpty();
     }
 
     @Test
-    void withoutTheTokenNobodyLeavesAndItsOwnDemotionCostsNoSecondGrace() {
-        given(SwarmState.BROKEN, Kind.UNREACHABLE, 0, 0);
-        wayBack = Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, ""));
-        assertThat(after(200)).isEqualTo("refuse not-readmitted");
-        wayBack = Optional.empty();
-        says("a2", Kind.LIMBO, false);
-        scene.engine(SwarmState.WORKER);
-        assertThat(after(1)).isEqualTo("leave limbo");
+    void doesNotRequestReadmissionInObserveMode() {
+        givenNode(SwarmState.WORKER, Kind.LIMBO);
+        builder.policy(HealMode.OBSERVE);
+        assertThat(planAfterSeconds(200)).isEqualTo("would-leave limbo");
+        assertThat(readmissionRequests).isEmpty();
     }
 
     @Test
-    void aRotatedJoinTokenBecomesAFindingWithTheCommands() {
-        given(SwarmState.BROKEN, Kind.UNREACHABLE, 0, 0);
-        wayBack = Optional.of(new Plan.Refuse(Reason.JOIN_TOKEN_ROTATED, ""));
-        assertThat(after(200)).isEqualTo("refuse join-token-rotated");
-        assertThat(Findings.of(scene.round(), "a1"))
+    void waitsForReadmissionWithoutRepeatingGracePeriod() {
+        givenNode(SwarmState.BROKEN, Kind.UNREACHABLE);
+        readmissionRefusal = Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, ""));
+        assertThat(planAfterSeconds(200)).isEqualTo("refuse not-readmitted");
+        readmissionRefusal = Optional.empty();
+        stubStatus("a2", Kind.LIMBO);
+        builder.engine(SwarmState.WORKER);
+        assertThat(planAfterSeconds(1)).isEqualTo("leave limbo");
+    }
+
+    @Test
+    void reportsRotatedJoinTokenWithRepairCommands() {
+        givenNode(SwarmState.BROKEN, Kind.UNREACHABLE);
+        readmissionRefusal = Optional.of(new Plan.Refuse(Reason.JOIN_TOKEN_ROTATED, ""));
+        assertThat(planAfterSeconds(200)).isEqualTo("refuse join-token-rotated");
+        assertThat(Findings.of(builder.round(), "a1"))
                 .filteredOn(finding -> finding.text().contains("rotated"))
                 .singleElement()
                 .asString()
@@ -347,131 +385,133 @@ class RejoinTest {
     }
 
     @Test
-    void oneThatRejoinsByItselfIsLeftAlone() {
-        given(SwarmState.WORKER, Kind.LIMBO, 0, 0);
-        scene.pass(100).leader(Nodes.of("M1 L2")).pass(1).engine(SwarmState.WORKER);
-        assertThat(after(100)).isEqualTo("wait grace");
+    void resetsGracePeriodIfNodeRejoinsByItself() {
+        givenNode(SwarmState.WORKER, Kind.LIMBO);
+        builder.pass(100).leader(manager(1), leader(2)).pass(1).engine(SwarmState.WORKER);
+        assertThat(planAfterSeconds(100)).isEqualTo("wait grace");
     }
 
     @Test
-    void observeStopsALeaveAtTheLastLookAndNothingFollows() {
-        given(SwarmState.WORKER, Kind.LIMBO, 0, 0);
-        scene.pass(120).fact(new Question.Report("a2"), Optional.empty());
-        does("leave limbo", Result.RUNNING);
-        scene.policy(HealMode.OBSERVE);
-        assertThat(after(0)).isEqualTo("would-leave limbo");
-        scene.tell(new Observation.Recorded(scene.world()
-                .history()
-                .running()
-                .orElseThrow()
-                .end(Result.CANCELLED, "", scene.world().now())));
-        engine(SwarmState.INACTIVE, "");
-        assertThat(after(20)).isEqualTo("nothing-to-do on-purpose");
+    void doesNotJoinAfterObserveModeCancelledLeave() {
+        givenNode(SwarmState.WORKER, Kind.LIMBO);
+        builder.pass(120).fact(new Question.Report("a2"), Optional.empty());
+        execute("leave limbo", Result.RUNNING);
+        builder.policy(HealMode.OBSERVE);
+        assertThat(planAfterSeconds(0)).isEqualTo("would-leave limbo");
+        History.Entry leave = builder.world().history().running().orElseThrow();
+        builder.tell(new Observation.Recorded(
+                leave.end(Result.CANCELLED, "", builder.world().now())));
+        setDockerStateWithoutNodeId(SwarmState.INACTIVE);
+        assertThat(planAfterSeconds(20)).isEqualTo("nothing-to-do on-purpose");
     }
 
     @ParameterizedTest
     @EnumSource(names = {"SUCCESS", "FAILURE", "UNKNOWN"})
-    void itIsFinishedWithACrashAfterEachStepAndUnderObserve(Result result) {
-        scene.fact(
+    void finishesInObserveModeDespiteCrashAfterEachStep(Result result) {
+        builder.fact(
                 new Question.Setup(),
                 new ApiReply.Ok<>(new NodeSetup(
                         new NodeAddresses("", "", "10.9.0.1"),
                         List.of(
                                 new Attachment("gone", "web", List.of()),
                                 new Attachment("proxy", "web", List.of("front"))))));
-        leaves(result);
-        scene.policy(HealMode.OBSERVE).restart();
-        assertThat(((Call.Join) does("join rejoining", result)).addresses().dataPath())
+        leaveSwarm(result);
+        builder.policy(HealMode.OBSERVE).restart();
+        assertThat(((Call.Join) execute("join rejoining", result)).addresses().dataPath())
                 .isEqualTo("10.9.0.1");
-        engine(SwarmState.ELECTING, "m9");
-        assertThat(after(200)).isEqualTo("wait rejoining");
-        engine(SwarmState.HAS_LEADER, "m9");
-        scene.restart();
-        assertThat(does("label m9 rejoining", Result.UNKNOWN)).isEqualTo(new Call.Label("m9", "m1"));
-        for (String step : List.of("label m9", "attach web gone", "attach web proxy", "end-rejoin")) {
-            scene.restart();
-            does(step + " rejoining", step.contains("gone") ? Result.FAILURE : Result.SUCCESS);
-        }
-        scene.restart();
-        engine(SwarmState.INACTIVE, "");
-        assertThat(after(200)).isEqualTo("nothing-to-do on-purpose");
+        setDockerState(SwarmState.ELECTING, "m9");
+        assertThat(planAfterSeconds(200)).isEqualTo("wait rejoining");
+        setDockerState(SwarmState.HAS_LEADER, "m9");
+        builder.restart();
+        assertThat(execute("label m9 rejoining", Result.UNKNOWN)).isEqualTo(new Call.Label("m9", "m1"));
+        builder.restart();
+        execute("label m9 rejoining", Result.SUCCESS);
+        builder.restart();
+        execute("attach web gone rejoining", Result.FAILURE);
+        builder.restart();
+        execute("attach web proxy rejoining", Result.SUCCESS);
+        builder.restart();
+        execute("end-rejoin rejoining", Result.SUCCESS);
+        builder.restart();
+        setDockerStateWithoutNodeId(SwarmState.INACTIVE);
+        assertThat(planAfterSeconds(200)).isEqualTo("nothing-to-do on-purpose");
     }
 
     @Test
-    void theLabelsWaitForALeaderAndAreTriedForHalfAMinute() {
-        leaves(Result.SUCCESS);
-        engine(SwarmState.ELECTING, "m9");
-        assertThat(after(119)).isEqualTo("wait grace");
-        engine(SwarmState.HAS_LEADER, "m9");
-        does("label m9 rejoining", Result.FAILURE);
+    void waitsForLeaderAndRetriesLabelsWithBackoff() {
+        leaveSwarm(Result.SUCCESS);
+        setDockerState(SwarmState.ELECTING, "m9");
+        assertThat(planAfterSeconds(119)).isEqualTo("wait grace");
+        setDockerState(SwarmState.HAS_LEADER, "m9");
+        execute("label m9 rejoining", Result.FAILURE);
         for (int seconds : List.of(2, 4, 8, 16)) {
-            scene.pass(seconds);
-            does("label m9 rejoining", Result.FAILURE);
+            builder.pass(seconds);
+            execute("label m9 rejoining", Result.FAILURE);
         }
-        assertThat(after(0)).isEqualTo("end-rejoin rejoining");
+        assertThat(planAfterSeconds(0)).isEqualTo("end-rejoin rejoining");
     }
 
     @ParameterizedTest
     @CsvSource({"WORKER, m1", "BROKEN, ''"})
-    void aLeaveThatWasNeverMadeIsNotMadeUpForUnchecked(SwarmState state, String id) {
-        leaves(Result.UNKNOWN);
-        engine(state, id);
-        assertThat(after(120)).isEqualTo("end-rejoin rejoining");
+    void endsProcedureIfInterruptedLeaveHadNoEffect(SwarmState state, String id) {
+        leaveSwarm(Result.UNKNOWN);
+        setDockerState(state, id);
+        assertThat(planAfterSeconds(120)).isEqualTo("end-rejoin rejoining");
     }
 
     @Test
-    void anEngineThatGetsStuckWhileItJoinsBeginsAnew() {
-        leaves(Result.SUCCESS);
-        does("join rejoining", Result.FAILURE);
-        engine(SwarmState.STARTING, "");
-        assertThat(after(119)).isEqualTo("wait grace");
-        engine(SwarmState.BROKEN, "");
-        scene.pass(1);
-        does("abort-join rejoining", Result.SUCCESS);
-        engine(SwarmState.INACTIVE, "");
-        assertThat(after(0)).isEqualTo("join rejoining");
-        scene.rejoin(RejoinMode.OFF);
-        assertThat(after(0)).isEqualTo("refuse rejoin-off");
+    void abortsAndRetriesStuckJoin() {
+        leaveSwarm(Result.SUCCESS);
+        execute("join rejoining", Result.FAILURE);
+        setDockerStateWithoutNodeId(SwarmState.STARTING);
+        assertThat(planAfterSeconds(119)).isEqualTo("wait grace");
+        setDockerStateWithoutNodeId(SwarmState.BROKEN);
+        builder.pass(1);
+        execute("abort-join rejoining", Result.SUCCESS);
+        setDockerStateWithoutNodeId(SwarmState.INACTIVE);
+        assertThat(planAfterSeconds(0)).isEqualTo("join rejoining");
+        builder.rejoin(RejoinMode.OFF);
+        assertThat(planAfterSeconds(0)).isEqualTo("refuse rejoin-off");
     }
 
     @Test
-    void itDoesNotJoinBesideItsOldTasks() {
-        leaves(Result.SUCCESS);
-        scene.fact(
+    void doesNotJoinWhileOldTasksRun() {
+        leaveSwarm(Result.SUCCESS);
+        builder.fact(
                 new Question.Containers(),
                 new ApiReply.Ok<>(List.of(new TaskContainer("c", "t", "s", "db", "m1", false))));
-        assertThat(after(1)).isEqualTo("refuse old-task-runs");
+        assertThat(planAfterSeconds(1)).isEqualTo("refuse old-task-runs");
     }
 
     @Test
-    void thePauseBetweenJoinsGrowsUpToTenMinutes() {
-        leaves(Result.SUCCESS);
-        for (int pause : List.of(30, 60, 120, 240, 480, 600, 600, 600)) {
-            does("join rejoining", Result.FAILURE);
-            assertThat(after(pause - 1)).isEqualTo("wait backoff");
-            scene.pass(1);
+    void doublesJoinBackoffUpToTenMinutes() {
+        leaveSwarm(Result.SUCCESS);
+        for (int backoff : List.of(30, 60, 120, 240, 480, 600, 600, 600)) {
+            execute("join rejoining", Result.FAILURE);
+            assertThat(planAfterSeconds(backoff - 1)).isEqualTo("wait backoff");
+            builder.pass(1);
         }
     }
 
     @Test
-    void aLiarNeitherLeadsANodeAwayNorKeepsItOut() {
-        given(SwarmState.WORKER, Kind.UNREACHABLE, 0, 0);
-        // It says that it is beside the leader, as a2 truly is.
-        scene.hears(Nodes.sees("liar", 2, "m2", 9));
-        says("liar", Kind.LIMBO, false);
-        assertThat(after(600)).isEqualTo("wait grace");
-        says("a2", Kind.LIMBO, false);
-        scene.pass(120);
-        does("leave limbo", Result.SUCCESS);
-        engine(SwarmState.INACTIVE, "");
-        assertThat(((Call.Join) does("join rejoining", Result.FAILURE)).agents())
+    void toleratesAgentWithFalseReports() {
+        givenNode(SwarmState.WORKER, Kind.UNREACHABLE);
+        // This agent falsely claims to run on the leader's host, where a2 really runs, and reports a higher epoch.
+        builder.hears(Nodes.sees("liar", 2, "m2", 9));
+        stubStatus("liar", Kind.LIMBO);
+        assertThat(planAfterSeconds(600)).isEqualTo("wait grace");
+        stubStatus("a2", Kind.LIMBO);
+        builder.pass(120);
+        execute("leave limbo", Result.SUCCESS);
+        setDockerStateWithoutNodeId(SwarmState.INACTIVE);
+        assertThat(((Call.Join) execute("join rejoining", Result.FAILURE)).agents())
                 .containsExactly("liar");
-        scene.pass(600);
-        assertThat(((Call.Join) does("join rejoining", Result.FAILURE)).agents())
+        builder.pass(600);
+        assertThat(((Call.Join) execute("join rejoining", Result.FAILURE)).agents())
                 .containsExactly("a2", "liar");
-        scene.silent("liar").pass(100);
-        assertThat(asked.getLast().agents())
-                .as("never an older copy with one manager")
+        builder.silent("liar").pass(100);
+        assertThat(readmissionRequests.getLast().agents())
+                .as("an older Raft state with a single manager is never joined")
                 .isEmpty();
     }
 }

@@ -2,6 +2,9 @@ package dev.holdfast.swarm.core.services;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.NodeBuilder;
+import dev.holdfast.swarm.core.ServiceBuilder;
+import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -14,6 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests the verdict and the text that {@link TaskCheck} derives from the task history of the service "web".
+ */
 class TaskCheckTest {
     private static final String GIVEN_UP = "; Swarm starts no new task, but docker service update --force web does";
 
@@ -26,14 +32,28 @@ class TaskCheckTest {
 
     private List<SwarmService.PublishedPort> ports = List.of();
 
-    private void task(String desired, String state, int secondsAgo, String error) {
-        tasks.add(new SwarmTask(
-                "t" + tasks.size(), "web", "n1", slot, desired, state, error, NOW.minusSeconds(secondsAgo), Map.of()));
+    private static Instant secondsAgo(int seconds) {
+        return NOW.minusSeconds(seconds);
     }
 
-    private List<String> checked(int replicas) {
-        SwarmService service = new SwarmService(
-                "web", "web", replicas, Map.of(), ports, 1, false, false, false, SwarmService.Template.of(List.of()));
+    private void addTask(String desired, String state, Instant updatedAt) {
+        addTask(desired, state, updatedAt, "");
+    }
+
+    /** Adds a task with the given desired and current state to the current {@link #slot}. */
+    private void addTask(String desired, String state, Instant updatedAt, String error) {
+        tasks.add(new TaskBuilder("t" + tasks.size(), "web")
+                .slot(slot)
+                .desired(desired)
+                .state(state)
+                .error(error)
+                .updatedAt(updatedAt)
+                .build());
+    }
+
+    private List<String> checkWithReplicas(int replicas) {
+        SwarmService service =
+                new ServiceBuilder("web").replicas(replicas).ports(ports).build();
         return new TaskCheck(unready, stopped, NOW)
                 .check(service, tasks).stream()
                         .map(check -> (check.good() ? "good: " : "bad: ") + check.text())
@@ -41,111 +61,118 @@ class TaskCheckTest {
     }
 
     @Test
-    void oneThatRunsAsOrderedIsGood() {
-        task("running", "running", 100, "");
-        task("shutdown", "failed", 10, "exit 1");
-        assertThat(checked(1)).containsExactly("good: web 1/1");
-        assertThat(checked(2)).containsExactly("bad: web 1/2 (last error: exit 1)");
+    void passesOnlyWithDesiredNumberOfRunningTasks() {
+        addTask("running", "running", secondsAgo(100));
+        addTask("shutdown", "failed", secondsAgo(10), "exit 1");
+        assertThat(checkWithReplicas(1)).containsExactly("good: web 1/1");
+        assertThat(checkWithReplicas(2)).containsExactly("bad: web 1/2 (last error: exit 1)");
     }
 
     @Test
-    void aTaskOnANodeThatANewLeaderHasNotHeardIsNeitherRunningNorMissing() {
-        task("running", "running", 100, "");
+    void reportsUnknownWhileNodeHasNotContactedNewLeader() {
+        addTask("running", "running", secondsAgo(100));
 
-        nodeIs("unknown");
-        assertThat(checked(1)).containsExactly("bad: web, not known yet: the leader has not heard h1");
-        assertThat(checked(2)).singleElement().asString().startsWith("bad: web 0/2");
-        nodeIs("down");
-        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error: h1 is down)");
+        setNodeState("unknown");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web, not known yet: the leader has not heard h1");
+        assertThat(checkWithReplicas(2)).singleElement().asString().startsWith("bad: web 0/2");
+        setNodeState("down");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error: h1 is down)");
     }
 
     @ParameterizedTest
     @CsvSource({"5, 'bad: web 0/1, starting'", "31, bad: web 0/1"})
-    void aDeployGetsHalfAMinute(int seconds, String text) {
-        task("running", "preparing", seconds, "");
-        assertThat(checked(1)).containsExactly(text);
+    void reportsTaskAsStartingForThirtySeconds(int seconds, String text) {
+        addTask("running", "preparing", secondsAgo(seconds));
+        assertThat(checkWithReplicas(1)).containsExactly(text);
     }
 
-    private void nodeIs(String state) {
-        SwarmNode node = new SwarmNode(
-                "n1", "h1", "worker", "active", state, "10.0.0.1", 1, Set.of(), null, SwarmNode.Traits.NONE);
-        unready = Map.of("n1", node);
-    }
-
-    @Test
-    void oneThatFailsAgainAndAgainIsNotWholeWhileItRuns() {
-        task("shutdown", "failed", 20, "exit 1");
-        task("shutdown", "failed", 10, "exit 2");
-        task("running", "running", 1, "");
-        assertThat(checked(1)).containsExactly("bad: web 1/1, fails again and again (last error: exit 2)");
+    private void setNodeState(String state) {
+        SwarmNode node = new NodeBuilder(1).hostname("h1").state(state).build();
+        unready = Map.of("m1", node);
     }
 
     @Test
-    void whatAHostReportsAfterAPowerLossIsNoLoop() {
-        task("shutdown", "failed", 30, "task: non-zero exit (255)");
-        task("shutdown", "failed", 25, "No such container: web.1.x");
-        task("shutdown", "rejected", 20, "cannot create a swarm scoped network when swarm is not active");
-        task("running", "running", 1, "");
-        assertThat(checked(1)).containsExactly("good: web 1/1");
+    void reportsCrashLoopEvenWhileTaskRuns() {
+        addTask("shutdown", "failed", secondsAgo(20), "exit 1");
+        addTask("shutdown", "failed", secondsAgo(10), "exit 2");
+        addTask("running", "running", secondsAgo(1));
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 1/1, fails again and again (last error: exit 2)");
     }
 
     @Test
-    void severalThatFailedAtTheSameTimeAreNoLoop() {
-        task("shutdown", "failed", 20, "");
-        task("running", "running", 1, "");
+    void doesNotMistakeBootErrorsForCrashLoop() {
+        addTask("shutdown", "failed", secondsAgo(30), "task: non-zero exit (255)");
+        addTask("shutdown", "failed", secondsAgo(25), "No such container: web.1.x");
+        addTask(
+                "shutdown",
+                "rejected",
+                secondsAgo(20),
+                "cannot create a swarm scoped network when swarm is not active");
+        addTask("running", "running", secondsAgo(1));
+        assertThat(checkWithReplicas(1)).containsExactly("good: web 1/1");
+    }
+
+    @Test
+    void doesNotMistakeFailuresInDifferentSlotsForCrashLoop() {
+        addTask("shutdown", "failed", secondsAgo(20));
+        addTask("running", "running", secondsAgo(1));
         slot = 2;
-        task("shutdown", "failed", 20, "");
-        task("running", "running", 1, "");
-        assertThat(checked(2)).containsExactly("good: web 2/2");
+        addTask("shutdown", "failed", secondsAgo(20));
+        addTask("running", "running", secondsAgo(1));
+        assertThat(checkWithReplicas(2)).containsExactly("good: web 2/2");
     }
 
     @Test
-    void aPeriodicTaskMayWaitForItsNextRunUnlessItFailed() {
-        task("ready", "waiting", 600, "");
-        task("shutdown", "complete", 601, "");
-        assertThat(checked(SwarmService.GLOBAL)).containsExactly("good: web 0/1, waits for its next run");
-        task("shutdown", "failed", 500, "exit 1");
-        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error, 8 min ago: exit 1)");
+    void acceptsWaitingPeriodicTaskUnlessLastRunFailed() {
+        addTask("ready", "waiting", secondsAgo(600));
+        addTask("shutdown", "complete", secondsAgo(601));
+        assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("good: web 0/1, waits for its next run");
+        addTask("shutdown", "failed", secondsAgo(500), "exit 1");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error, 8 min ago: exit 1)");
     }
 
     @Test
-    void anErrorIsNotQuotedAfterALaterTaskHasRun() {
-        task("shutdown", "failed", 400, "No such container");
-        task("shutdown", "running", 390, "");
-        task("running", "pending", 5, "");
-        assertThat(checked(1)).containsExactly("bad: web 0/1, starting");
+    void omitsErrorOnceLaterTaskHasRun() {
+        addTask("shutdown", "failed", secondsAgo(400), "No such container");
+        addTask("shutdown", "running", secondsAgo(390));
+        addTask("running", "pending", secondsAgo(5));
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, starting");
     }
 
     @Test
-    void aServiceThatSwarmHasGivenUpComesWithTheCommandThatStartsIt() {
-        task("shutdown", "shutdown", 100, "");
-        assertThat(checked(1)).containsExactly("bad: web 0/1" + GIVEN_UP);
+    void suggestsCommandIfSwarmHasGivenUp() {
+        addTask("shutdown", "shutdown", secondsAgo(100));
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1" + GIVEN_UP);
     }
 
     @Test
-    void anOldErrorIsToldWithItsAge() {
-        task("shutdown", "failed", 400, "exit 1");
-        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error, 6 min ago: exit 1)" + GIVEN_UP);
+    void showsAgeOfOldError() {
+        addTask("shutdown", "failed", secondsAgo(400), "exit 1");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error, 6 min ago: exit 1)" + GIVEN_UP);
     }
 
     @Test
-    void aGlobalServiceMissesTheTaskThatWaitsForItsRestart() {
-        task("ready", "ready", 1, "");
-        task("shutdown", "failed", 2, "exit 1");
-        assertThat(checked(-1)).containsExactly("bad: web 0/1 (last error: exit 1)");
+    void countsRestartingGlobalTaskAsMissing() {
+        addTask("ready", "ready", secondsAgo(1));
+        addTask("shutdown", "failed", secondsAgo(2), "exit 1");
+        assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("bad: web 0/1 (last error: exit 1)");
     }
 
     @Test
-    void aGlobalServiceMissesTheTaskThatHealingStoppedOnOneNode() {
+    void countsGlobalTaskStoppedByHealingAsMissing() {
         slot = 0;
-        tasks.add(new SwarmTask("other", "web", "n2", 0, "running", "running", "", NOW.minusSeconds(900), Map.of()));
-        task("shutdown", "failed", 500, "exit 1");
-        assertThat(checked(SwarmService.GLOBAL))
-                .as("its node may no longer be meant")
+        tasks.add(new TaskBuilder("other", "web")
+                .nodeId("m2")
+                .slot(0)
+                .updatedAt(secondsAgo(900))
+                .build());
+        addTask("shutdown", "failed", secondsAgo(500), "exit 1");
+        assertThat(checkWithReplicas(SwarmService.GLOBAL))
+                .as("the failed task's node may no longer be eligible")
                 .containsExactly("good: web 1/1");
-        task("shutdown", "complete", 100, "");
+        addTask("shutdown", "complete", secondsAgo(100));
         stopped = Set.of(tasks.getLast());
-        assertThat(checked(SwarmService.GLOBAL))
+        assertThat(checkWithReplicas(SwarmService.GLOBAL))
                 .singleElement()
                 .asString()
                 .startsWith("bad: web 1/2")
@@ -153,57 +180,59 @@ class TaskCheckTest {
     }
 
     @Test
-    void aGlobalServiceWhoseOnlyHostIsLostIsMissed() {
-        task("shutdown", "running", 500, "");
-        assertThat(checked(SwarmService.GLOBAL)).containsExactly("bad: web 0/1");
+    void countsGlobalTaskOnOnlyLostHostAsMissing() {
+        addTask("shutdown", "running", secondsAgo(500));
+        assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("bad: web 0/1");
     }
 
     @Test
-    void aJobIsNamedOnlyWhileItFails() {
-        task("complete", "running", 1, "");
-        assertThat(checked(SwarmService.JOB)).isEmpty();
-        task("shutdown", "failed", 7, "exit 1");
-        task("shutdown", "failed", 14, "exit 1");
-        assertThat(checked(SwarmService.JOB)).containsExactly("bad: web, fails again and again (last error: exit 1)");
+    void reportsJobOnlyWhileItFails() {
+        addTask("complete", "running", secondsAgo(1));
+        assertThat(checkWithReplicas(SwarmService.JOB)).isEmpty();
+        addTask("shutdown", "failed", secondsAgo(7), "exit 1");
+        addTask("shutdown", "failed", secondsAgo(14), "exit 1");
+        assertThat(checkWithReplicas(SwarmService.JOB))
+                .containsExactly("bad: web, fails again and again (last error: exit 1)");
         tasks.removeFirst();
-        assertThat(checked(SwarmService.JOB)).containsExactly("bad: web, failed (last error: exit 1)");
+        assertThat(checkWithReplicas(SwarmService.JOB)).containsExactly("bad: web, failed (last error: exit 1)");
     }
 
     @Test
-    void oneThatWasScaledToNothingIsNotMissed() {
-        task("shutdown", "failed", 7, "exit 1");
-        task("shutdown", "failed", 14, "exit 1");
-        assertThat(checked(0)).isEmpty();
+    void ignoresServiceScaledToZero() {
+        addTask("shutdown", "failed", secondsAgo(7), "exit 1");
+        addTask("shutdown", "failed", secondsAgo(14), "exit 1");
+        assertThat(checkWithReplicas(0)).isEmpty();
     }
 
     @Test
-    void oneThatHasDoneItsWorkIsGood() {
-        task("shutdown", "complete", 7, "");
-        assertThat(checked(1)).containsExactly("good: web 0/1, done");
+    void acceptsCompletedService() {
+        addTask("shutdown", "complete", secondsAgo(7));
+        assertThat(checkWithReplicas(1)).containsExactly("good: web 0/1, done");
     }
 
     @Test
-    void oneThatPublishesAPortIsNeverDone() {
+    void reportsDeadPortOfCompletedOrUnplacedService() {
         ports = List.of(new SwarmService.PublishedPort("tcp", 80, true));
-        assertThat(checked(SwarmService.GLOBAL)).containsExactly("bad: web, no node takes a task, so its port is dead");
-        task("shutdown", "complete", 7, "");
-        assertThat(checked(1)).containsExactly("bad: web 0/1, done, so its port is dead");
-        assertThat(checked(0)).isEmpty();
+        assertThat(checkWithReplicas(SwarmService.GLOBAL))
+                .containsExactly("bad: web, no node takes a task, so its port is dead");
+        addTask("shutdown", "complete", secondsAgo(7));
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, done, so its port is dead");
+        assertThat(checkWithReplicas(0)).isEmpty();
     }
 
     @Test
-    void aGlobalServiceWithoutATaskSaysSo() {
-        assertThat(checked(SwarmService.GLOBAL)).containsExactly("good: web, no node takes a task");
+    void mentionsThatGlobalServiceFitsNoNode() {
+        assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("good: web, no node takes a task");
     }
 
     @Test
-    void onlyTheNewestTaskOfEverySlotCountsAsDone() {
-        task("shutdown", "complete", 50, "");
-        task("shutdown", "failed", 7, "exit 1");
-        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error: exit 1)" + GIVEN_UP);
-        assertThat(checked(SwarmService.GLOBAL)).containsExactly("bad: web, failed (last error: exit 1)");
+    void reportsDoneOnlyIfNewestTaskOfEverySlotCompleted() {
+        addTask("shutdown", "complete", secondsAgo(50));
+        addTask("shutdown", "failed", secondsAgo(7), "exit 1");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error: exit 1)" + GIVEN_UP);
+        assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("bad: web, failed (last error: exit 1)");
         slot = 2;
-        task("shutdown", "complete", 1, "");
-        assertThat(checked(2)).containsExactly("bad: web 0/2 (last error: exit 1)" + GIVEN_UP);
+        addTask("shutdown", "complete", secondsAgo(1));
+        assertThat(checkWithReplicas(2)).containsExactly("bad: web 0/2 (last error: exit 1)" + GIVEN_UP);
     }
 }

@@ -1,0 +1,62 @@
+package dev.holdfast.swarm.core;
+
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import java.util.List;
+import java.util.Map;
+
+/** Builds a {@link SwarmService} for tests. The default is a stateless service with one replica, whose id is its name. */
+public final class ServiceBuilder {
+    private final String name;
+    private int replicas = 1;
+    private List<SwarmService.PublishedPort> ports = List.of();
+    private List<String> constraints = List.of();
+    private boolean localData;
+    private boolean oneShot;
+
+    public ServiceBuilder(String name) {
+        this.name = name;
+    }
+
+    public ServiceBuilder replicas(int replicas) {
+        this.replicas = replicas;
+        return this;
+    }
+
+    public ServiceBuilder ports(List<SwarmService.PublishedPort> ports) {
+        this.ports = ports;
+        return this;
+    }
+
+    public ServiceBuilder constraints(String... constraints) {
+        this.constraints = List.of(constraints);
+        return this;
+    }
+
+    /** Gives the service a volume on the local disk of its node. */
+    public ServiceBuilder withLocalData() {
+        localData = true;
+        return this;
+    }
+
+    public ServiceBuilder withRestartPolicyNone() {
+        oneShot = true;
+        return this;
+    }
+
+    public SwarmService build() {
+        Map<String, String> labels = Map.of();
+        long version = 1;
+        boolean updating = false;
+        return new SwarmService(
+                name,
+                name,
+                replicas,
+                labels,
+                ports,
+                version,
+                updating,
+                localData,
+                oneShot,
+                SwarmService.Template.of(constraints));
+    }
+}

@@ -1,0 +1,38 @@
+package dev.holdfast.swarm.core.force;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolver;
+
+/**
+ * Marks a test method that takes a healthy {@link Site} as its parameter. {@link ForceCoverageTest} also finds the
+ * tests by this annotation.
+ */
+@Target(ElementType.METHOD)
+@Retention(RetentionPolicy.RUNTIME)
+@Test
+@ExtendWith(ClusterTest.Resolver.class)
+@interface ClusterTest {
+    /** The number of managers in the cluster. */
+    int managers();
+
+    /** Creates a new cluster for each test. */
+    final class Resolver implements ParameterResolver {
+        @Override
+        public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+            return parameter.getParameter().getType() == Site.class;
+        }
+
+        @Override
+        public Site resolveParameter(ParameterContext parameter, ExtensionContext context) {
+            ClusterTest test = context.getRequiredTestMethod().getAnnotation(ClusterTest.class);
+            return Site.of(test.managers());
+        }
+    }
+}
